@@ -5,8 +5,8 @@ import { Reporter } from './test/harness/reporter.ts'
 import { tier } from './test/harness/settings.ts'
 
 /**
- * Node.js itself loads every file but the tests, as in production. That takes a quarter less CPU time than Vite's module
- * runner, which mocks and coverage need.
+ * Node.js itself loads every file but the tests, as in production. That takes a quarter less CPU time than
+ * Vite's module runner, which mocks and coverage need.
  */
 const external = process.argv.includes('--coverage') ? [] : [/(?<!\.test|harness\/setup)\.ts$/]
 

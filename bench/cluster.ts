@@ -1,4 +1,7 @@
-/** A cluster under measurement. It is driven only through its launcher, HTTP and /proc, so that it can be of any commit. */
+/**
+ * A cluster under measurement. It is driven only through its launcher, HTTP and /proc, so that it can be of
+ * any commit.
+ */
 
 import { readFileSync, realpathSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -21,7 +24,9 @@ export type ClusterOptions = {
 /** Environment variables by name. */
 export type Variables = { readonly [name: string]: string }
 
-/** The result of {@link Cluster.measure}. CPU time and written bytes are per operation, summed over all nodes. */
+/**
+ * The result of {@link Cluster.measure}. CPU time and written bytes are per operation, summed over all nodes.
+ */
 export type Load = {
   readonly perSecond: number
   readonly p99Ms: number
@@ -40,7 +45,10 @@ const tickMs = 10
 const startPollMs = 10
 const startTimeoutMs = 120_000
 
-/** Older commits need the global Temporal, which some builds of Node.js lack. Both trees then load the polyfill. */
+/**
+ * Older commits need the global Temporal, which some builds of Node.js lack. Both trees then load the
+ * polyfill.
+ */
 const preload = 'Temporal' in globalThis ? '' : `--import=${import.meta.resolve('temporal-polyfill/global')}`
 
 /** Returns a number from a process's file in /proc that has lines of names and values. */
@@ -113,7 +121,10 @@ export class Cluster {
     this.#nodes = (await this.launcher.command(...args)).nodes
   }
 
-  /** @throws Unless the nodes run the same Node.js as this process. A tree may prefer one that it has installed. */
+  /**
+   * @throws Unless the nodes run the same Node.js as this process. A tree may prefer one that it has
+   * installed.
+   */
   checkRuntime(): void {
     const other = this.#nodes
       .map(({ pid }) => realpathSync(`/proc/${pid}/exe`))
@@ -121,7 +132,10 @@ export class Cluster {
     if (other !== undefined) throw new Error(`a node runs ${other} instead of ${process.execPath}; remove it`)
   }
 
-  /** Starts the only node, which is down. Returns the time from the start of its process until it serves `path`. */
+  /**
+   * Starts the only node, which is down. Returns the time from the start of its process until it serves
+   * `path`.
+   */
   async timeStart(path: string): Promise<number> {
     const [url = ''] = this.urls
     const poll = async (): Promise<number> => {
@@ -154,7 +168,10 @@ export class Cluster {
     return this.#nodes[this.#seed % this.#nodes.length]?.url ?? ''
   }
 
-  /** Returns the name, URL and process id of the primary. @throws If the first node knows none. */
+  /**
+   * Returns the name, URL and process id of the primary.
+   * @throws If the first node knows none.
+   */
   async primary(): Promise<{ readonly node: string; readonly url: string; readonly pid: number }> {
     const [view] = await this.views()
     const found = this.#nodes.find(({ node }) => node === view?.primary?.node)
@@ -188,7 +205,10 @@ export class Cluster {
     return this.#sumField('status', 'VmRSS') / 1_024 / this.#nodes.length
   }
 
-  /** Returns the mean private memory of a node: its resident memory without the files that processes share, such as Node.js. */
+  /**
+   * Returns the mean private memory of a node: its resident memory without the files that processes share,
+   * such as Node.js.
+   */
   privateMib(): number {
     return this.#sumField('status', 'RssAnon') / 1_024 / this.#nodes.length
   }

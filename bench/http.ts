@@ -1,4 +1,7 @@
-/** A minimal keep-alive HTTP client. Node's own client would use as much CPU time as the node that it measures. */
+/**
+ * A minimal keep-alive HTTP client. Node's own client would use as much CPU time as the node that it
+ * measures.
+ */
 
 import { connect, type Socket } from 'node:net'
 
@@ -85,7 +88,9 @@ class Connection {
 export class HttpClient {
   readonly #idle = new Map<string, Connection[]>()
 
-  /** Opens connections in advance, because a busy Node.js server accepts only one per event loop iteration. */
+  /**
+   * Opens connections in advance, because a busy Node.js server accepts only one per event loop iteration.
+   */
   async connect(url: string, count: number): Promise<void> {
     const idle = this.#idleAt(url)
     while (idle.length < count) {
@@ -96,7 +101,10 @@ export class HttpClient {
     }
   }
 
-  /** Sends a request to the server at `url`. @throws If there is no response. */
+  /**
+   * Sends a request to the server at `url`.
+   * @throws If there is no response.
+   */
   async send(url: string, path: string, request: Request = {}): Promise<Response> {
     const idle = this.#idleAt(url)
     let connection = idle.pop()
@@ -107,7 +115,10 @@ export class HttpClient {
     return response
   }
 
-  /** Sends a request. @throws Unless the response has `status`. */
+  /**
+   * Sends a request.
+   * @throws Unless the response has `status`.
+   */
   async expect(status: number, url: string, path: string, request: Request = {}): Promise<Response> {
     const response = await this.send(url, path, request)
     if (response.status !== status)

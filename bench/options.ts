@@ -79,7 +79,10 @@ function parseLarge(values: Values): Options {
   }
 }
 
-/** Parses the arguments. Returns null if they ask for help. @throws UsageError */
+/**
+ * Parses the arguments. Returns null if they ask for help.
+ * @throws UsageError
+ */
 export function parseOptions(args: readonly string[]): Options | null {
   const { values, positionals } = splitCommandLine(flags, args)
   if (values.help === true) return null

@@ -4,7 +4,9 @@ import type { Bound, Figure, Pair, Sample, Scenario, Sides } from './scenario.ts
 import { median, sum } from './statistics.ts'
 import { fixedBase } from './trees.ts'
 
-/** A figure with its measurements. `ratios` has head / base for each round, and `aim` is null if it has none. */
+/**
+ * A figure with its measurements. `ratios` has head / base for each round, and `aim` is null if it has none.
+ */
 export type Row = Pair<number> & {
   readonly figure: Figure
   readonly ratios: readonly number[]
@@ -66,7 +68,10 @@ function formatRatios(ratios: readonly number[]): string {
   return ratios.length === 1 ? `${middle}` : `${middle} (${least}–${most})`
 }
 
-/** Renders the rows as a Markdown table. `names` are those of the trees, and `caption` says when and where they ran. */
+/**
+ * Renders the rows as a Markdown table. `names` are those of the trees, and `caption` says when and where
+ * they ran.
+ */
 export function renderTable(rows: readonly Row[], names: Pair<string>, caption: string): string {
   const lines = rows.map(({ figure: { name, unit }, base, head, ratios, aim }) => {
     const verdict = aim === null ? ['', ''] : [aim.text, aim.isMet ? 'yes' : '**no**']
@@ -77,7 +82,10 @@ export function renderTable(rows: readonly Row[], names: Pair<string>, caption: 
   return [header, '|---|--:|--:|---|---|---|', ...lines, '', `<sub>${caption}</sub>`].join('\n')
 }
 
-/** Replaces the table of one scenario in the document, and nothing else. @throws If its markers are missing. */
+/**
+ * Replaces the table of one scenario in the document, and nothing else.
+ * @throws If its markers are missing.
+ */
 export function replaceTable(document: string, scenario: string, table: string): string {
   const [begin, end] = [`<!-- bench: ${scenario} -->`, `<!-- bench: end of ${scenario} -->`]
   const [from, to] = [document.indexOf(begin), document.indexOf(end)]

@@ -57,7 +57,10 @@ export type Appendix = {
 /** A workload and its figures. docs/measurements.md describes each in a section of the same name. */
 export type Scenario<Key extends string = string> = {
   readonly cluster: ClusterOptions
-  /** Names what the scenario compares with instead of the base tree. `clusters.base` is then the head's, and gets no rounds. */
+  /**
+   * Names what the scenario compares with instead of the base tree. `clusters.base` is then the head's, and
+   * gets no rounds.
+   */
   readonly ownBase?: string
   /** Whether the table also has rows for this tree's sources. */
   readonly measuresCheckout?: boolean

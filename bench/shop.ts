@@ -30,7 +30,10 @@ export function cycle<T>(items: readonly T[], number: number): T {
   return items[number % items.length] as T
 }
 
-/** Creates or reprices the lamp that guests buy. Returns the milliseconds from the response until every node serves it. */
+/**
+ * Creates or reprices the lamp that guests buy. Returns the milliseconds from the response until every node
+ * serves it.
+ */
 export async function putLamp(cluster: Cluster, url = cycle(cluster.urls, 0)): Promise<number> {
   const price = { amount: 1_000 + (serial += 1), currency: 'USD' }
   const variants = skus.map((sku) => ({ sku, options: { Size: sku }, price }))
@@ -48,7 +51,10 @@ export async function putLamp(cluster: Cluster, url = cycle(cluster.urls, 0)): P
   return performance.now() - startedMs
 }
 
-/** Changes a price at the primary `count` times. Returns the median milliseconds until every node serves the change. */
+/**
+ * Changes a price at the primary `count` times. Returns the median milliseconds until every node serves the
+ * change.
+ */
 export async function timeBroadcast(cluster: Cluster, count: number): Promise<number> {
   const { url } = await cluster.primary()
   const timesMs: number[] = []
@@ -60,8 +66,8 @@ export async function timeBroadcast(cluster: Cluster, count: number): Promise<nu
 }
 
 /**
- * Returns a CSV file of `count` products, from `product-FIRST` on. Each has two variants. Their images are not remote,
- * because the cluster would download those during the measurement.
+ * Returns a CSV file of `count` products, from `product-FIRST` on. Each has two variants. Their images are
+ * not remote, because the cluster would download those during the measurement.
  */
 export function generateCatalog(first: number, count: number): string {
   const random = seededRandom(1)
@@ -90,7 +96,10 @@ export async function importCatalog(cluster: Cluster, csv: string, count: number
   )
 }
 
-/** Returns the path of a search that no response cache holds, because its price limit is new. Most products match. */
+/**
+ * Returns the path of a search that no response cache holds, because its price limit is new. Most products
+ * match.
+ */
 export function createSearchPath(number: number): string {
   return `/api/products?limit=24&q=${cycle(words, number)}&maxPrice=${10_000_000 + (serial += 1)}`
 }
@@ -135,7 +144,10 @@ export async function addLamp(cluster: Cluster, guests: readonly Guest[], number
   return response
 }
 
-/** Reads a guest's cart. @throws Unless it holds what was acknowledged. */
+/**
+ * Reads a guest's cart.
+ * @throws Unless it holds what was acknowledged.
+ */
 export async function checkCart(cluster: Cluster, guest: Guest, url = guest.home): Promise<void> {
   const headers = { authorization: `Bearer ${guest.token}` }
   const { body } = await cluster.http.expect(200, url, '/api/cart', { headers })

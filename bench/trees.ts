@@ -8,7 +8,10 @@ import { UsageError } from '../node/process/command-line.ts'
 /** A directory with an installed Souk. `name` is its commit, or else its version. */
 export type Tree = { readonly root: string; readonly name: string }
 
-/** The default base. Gains are measured against it, so that small losses from release to release can't add up unseen. */
+/**
+ * The default base. Gains are measured against it, so that small losses from release to release can't add up
+ * unseen.
+ */
 export const fixedBase = '28ed8c9b'
 
 const root = dirname(import.meta.dirname)
@@ -47,7 +50,10 @@ export function findHead(): Tree {
   return { root, name: findCommit('HEAD')?.slice(0, fixedBase.length) ?? readVersion(root) }
 }
 
-/** Returns the tree that `--against` names. @throws UsageError if it is neither a commit nor a Souk directory. */
+/**
+ * Returns the tree that `--against` names.
+ * @throws UsageError if it is neither a commit nor a Souk directory.
+ */
 export function findBase(against: string): Tree {
   // npm runs scripts in the root, and passes the user's directory in INIT_CWD.
   const directory = resolve(process.env['INIT_CWD'] ?? '.', against)

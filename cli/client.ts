@@ -33,13 +33,21 @@ export function replicationWaitFlag(help: string) {
 
 /** Default token paths: that of the local cluster launcher, then that of a production installation. */
 const tokenFiles = ['.souk/admin-token', '/etc/souk/admin-token']
-/** The default request timeout. It is short because nodes serve reads from local state, normally in milliseconds. */
+/**
+ * The default request timeout. It is short because nodes serve reads from local state, normally in
+ * milliseconds.
+ */
 const readTimeoutMs = 5_000
-/** The timeout of one write attempt, which commits one or two log entries and may have to wait for an election. */
+/**
+ * The timeout of one write attempt, which commits one or two log entries and may have to wait for an
+ * election.
+ */
 const changeTimeoutMs = 30_000
 /** Total time for which a write is retried while the cluster is unavailable. */
 const changeRetryMs = 60_000
-/** The pause between retries of a request. It is short, because electing a new primary takes at most a second. */
+/**
+ * The pause between retries of a request. It is short, because electing a new primary takes at most a second.
+ */
 export const retryPauseMs = 500
 
 /** Options of one HTTP request. */
@@ -72,7 +80,10 @@ export async function tryFetch(
   }
 }
 
-/** Returns the cluster status from the node at `url`, or null if there is no response or it is not from a Souk node. */
+/**
+ * Returns the cluster status from the node at `url`, or null if there is no response or it is not from a Souk
+ * node.
+ */
 export async function fetchClusterStatus(
   url: string,
   timeoutMs = readTimeoutMs,
@@ -112,7 +123,10 @@ export async function parseProblem(response: Response): Promise<Problem> {
   }
 }
 
-/** Returns the delay before retrying a write, or null if the error is final: a 4xx, or a 503 without Retry-After. */
+/**
+ * Returns the delay before retrying a write, or null if the error is final: a 4xx, or a 503 without
+ * Retry-After.
+ */
 function retryAfterMs(response: Response | null): number | null {
   if (response === null) return retryPauseMs
   const afterSeconds = Number(response.headers.get('retry-after') ?? Number.NaN)
@@ -133,7 +147,10 @@ export function toCliError(
   return new CliError(detail)
 }
 
-/** An HTTP client for a cluster. It talks to one node and fails over to the next when that node is unreachable. */
+/**
+ * An HTTP client for a cluster. It talks to one node and fails over to the next when that node is
+ * unreachable.
+ */
 export class ClusterClient {
   /** The base URLs of the known nodes. Requests go to the first URL, and a failover moves it to the end. */
   #urls: readonly string[]
@@ -154,7 +171,10 @@ export class ClusterClient {
     return this.#urls[0] as string
   }
 
-  /** Returns the Authorization header. @throws CliError if the token file is missing or unreadable. */
+  /**
+   * Returns the Authorization header.
+   * @throws CliError if the token file is missing or unreadable.
+   */
   adminHeaders(): { readonly authorization: string } {
     const file = this.#tokenFile ?? tokenFiles.find((path) => existsSync(path))
     if (file === undefined)
@@ -166,17 +186,24 @@ export class ClusterClient {
     }
   }
 
-  /** Fetches the cluster status, and remembers the other members' URLs for failover. @throws CliError */
+  /**
+   * Fetches the cluster status, and remembers the other members' URLs for failover.
+   * @throws CliError
+   */
   async fetchStatus(): Promise<ClusterView> {
     const status = await this.getJson<ClusterView>('/api/cluster')
     const others = status.members.filter(({ node }) => node !== status.node).map((member) => member.url)
-    // A shop's domain fails over by itself, and from outside, the members' own URLs may lead to other servers.
+    // A shop's domain fails over by itself, and from outside, the members' own URLs may lead to other
+    // servers.
     const isDomain = status.certificate?.names.includes(new URL(this.url).hostname) === true
     this.#urls = isDomain ? [this.url] : [this.url, ...others]
     return status
   }
 
-  /** Returns the cluster status, or null if the current node does not provide it. @throws CliError if it rejects the token. */
+  /**
+   * Returns the cluster status, or null if the current node does not provide it.
+   * @throws CliError if it rejects the token.
+   */
   async tryFetchStatus(): Promise<ClusterView | null> {
     const response = await this.#get('/api/cluster', {})
     if (response?.status === 401) throw toCliError(response.status, await parseProblem(response))
@@ -194,12 +221,18 @@ export class ClusterClient {
     return await this.#get(path, options)
   }
 
-  /** Sends a request, by default a GET, and parses the JSON response. @throws CliError */
+  /**
+   * Sends a request, by default a GET, and parses the JSON response.
+   * @throws CliError
+   */
   async getJson<T>(path: string, options: RequestOptions = {}): Promise<T> {
     return (await (await this.#request(path, options)).json()) as T
   }
 
-  /** Sends a GET request without buffering the response body. @throws CliError */
+  /**
+   * Sends a GET request without buffering the response body.
+   * @throws CliError
+   */
   async getStream(path: string, options: RequestOptions = {}): Promise<Response> {
     return await this.#request(path, { ...options, isStream: true })
   }
@@ -270,7 +303,10 @@ export class ClusterClient {
     }
   }
 
-  /** Throws an error with recovery advice if the cluster has lost its quorum, in which case retries are useless. */
+  /**
+   * Throws an error with recovery advice if the cluster has lost its quorum, in which case retries are
+   * useless.
+   */
   async #checkQuorum(): Promise<void> {
     const view = await this.tryFetchStatus()
     if (view === null) return

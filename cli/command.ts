@@ -15,7 +15,10 @@ export type CliCommand<Flags extends FlagTable = FlagTable> = {
   readonly details?: string
   /** Complete command lines, shown in the help. */
   readonly examples: readonly string[]
-  /** Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` lists the allowed values. */
+  /**
+   * Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` lists the allowed
+   * values.
+   */
   readonly operands: readonly string[]
   readonly flags: Flags
   /**

@@ -50,7 +50,8 @@ export async function loadCommands(): Promise<ReadonlyMap<string, CliCommand>> {
 }
 
 /**
- * Returns a warning for each `SOUK_*` variable that no command reads. It is not an error: a newer release may know it.
+ * Returns a warning for each `SOUK_*` variable that no command reads. It is not an error: a newer release may
+ * know it.
  * @param own The running command's flags. Other commands are loaded only if a variable matches none of them.
  */
 export async function listVariableWarnings(

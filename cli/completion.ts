@@ -10,7 +10,9 @@ function toCompletionCode(label: string): string | null {
   return choices === null ? null : `words='${choices.join(' ')}'`
 }
 
-/** Builds a command's `case` branches: `'drain 0') …` for an operand, `'export --format') …` for a flag value. */
+/**
+ * Builds a command's `case` branches: `'drain 0') …` for an operand, `'export --format') …` for a flag value.
+ */
 function buildCaseBranches(name: string, { operands, flags }: CliCommand): string[] {
   const positions = [
     ...operands.map((label, index) => [String(index), label] as const),

@@ -21,7 +21,9 @@ export class RestartRefusedError extends ConfirmationRequiredError {
   }
 }
 
-/** The action was not performed because members are still replicating data. The message shows their progress. */
+/**
+ * The action was not performed because members are still replicating data. The message shows their progress.
+ */
 export class ReplicationPendingError extends CliError {
   override readonly name = 'ReplicationPendingError'
 }
@@ -44,7 +46,10 @@ export function needsRoot(text: string): boolean {
   return /EACCES|SQLITE_CANTOPEN/.test(text) && /\/(etc|var\/lib|var\/backups)\/souk/.test(text)
 }
 
-/** Returns the text and exit code for an error: the message if the error is expected, otherwise the stack trace. */
+/**
+ * Returns the text and exit code for an error: the message if the error is expected, otherwise the stack
+ * trace.
+ */
 export function describeError(error: unknown): { readonly text: string; readonly exitCode: number } {
   if (error instanceof UsageError) return { text: error.message, exitCode: exitCodes.usage }
   const needsConfirmation =

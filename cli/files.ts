@@ -57,7 +57,10 @@ export async function saveFile(
   })
 }
 
-/** Writes a stream to stdout. @throws CliError */
+/**
+ * Writes a stream to stdout.
+ * @throws CliError
+ */
 export async function printFile(chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const formatProgress = process.stdout.isTTY ? () => '' : formatSize
   await wrapTransferErrors(() =>

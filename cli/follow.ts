@@ -3,12 +3,14 @@ import type { ClusterEvent } from '../node/ops/monitoring/event.ts'
 import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 
-/** A stream that is silent for this long is treated as lost. Nodes send a keep-alive comment every 15 seconds. */
+/**
+ * A stream that is silent for this long is treated as lost. Nodes send a keep-alive comment every 15 seconds.
+ */
 const idleTimeoutMs = 40_000
 const retryPauseMs = 1_000
 /**
- * Cluster events with the same text within this window are shown once, because after a failover the next node reports the
- * same event with a different timestamp.
+ * Cluster events with the same text within this window are shown once, because after a failover the next node
+ * reports the same event with a different timestamp.
  */
 const deduplicationWindowMs = 10_000
 
@@ -35,7 +37,10 @@ async function* readSseMessages(body: ReadableStream<Uint8Array>): AsyncGenerato
   }
 }
 
-/** Streams cluster events forever, failing over between nodes. @throws CliError if the first node is unreachable. */
+/**
+ * Streams cluster events forever, failing over between nodes.
+ * @throws CliError if the first node is unreachable.
+ */
 export async function followEvents(
   client: ClusterClient,
   onEvent: (event: ClusterEvent) => void,

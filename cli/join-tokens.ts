@@ -9,7 +9,10 @@ export const joinTokensPath = '/api/admin/cluster/join-tokens'
 /** A token names this many members, so that it works while one is down. */
 const addressesMax = 3
 
-/** Registers a join token, and derives its secret from the cluster secret. @throws CliError */
+/**
+ * Registers a join token, and derives its secret from the cluster secret.
+ * @throws CliError
+ */
 export async function createJoinToken(
   client: ClusterClient,
   secretFile: string,

@@ -7,7 +7,10 @@ import { waitUntil } from './wait.ts'
 
 const toMemberPath = (node: string): string => `/api/admin/cluster/members/${encodeURIComponent(node)}`
 
-/** Patches a member and returns its new state. @throws CliError */
+/**
+ * Patches a member and returns its new state.
+ * @throws CliError
+ */
 export async function updateMember(
   client: ClusterClient,
   node: string,
@@ -26,7 +29,8 @@ export async function isMember(client: ClusterClient, name: string): Promise<boo
 
 /**
  * Removes a member permanently.
- * @throws ConfirmationRequiredError if that reduces fault tolerance and `isConfirmed` is false; otherwise CliError.
+ * @throws ConfirmationRequiredError if that reduces fault tolerance and `isConfirmed` is false; otherwise
+ * CliError.
  */
 export async function removeMember(client: ClusterClient, node: string, isConfirmed: boolean): Promise<void> {
   try {
@@ -46,7 +50,8 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
     try {
-      // The loop needs no pause: a node waits several seconds before it responds that replication is still pending.
+      // The loop needs no pause: a node waits several seconds before it responds that replication is still
+      // pending.
       return await change()
     } catch (error) {
       if (!(error instanceof ReplicationPendingError)) throw error
@@ -57,7 +62,10 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
   }
 }
 
-/** Waits until a removed node has seen its removal and handed off all carts and orders. Returns false on timeout. */
+/**
+ * Waits until a removed node has seen its removal and handed off all carts and orders. Returns false on
+ * timeout.
+ */
 export async function waitForHandOff(nodeUrl: string, timeoutMs: number): Promise<boolean> {
   return await waitUntil(async () => {
     const view = await fetchClusterStatus(nodeUrl)

@@ -25,8 +25,8 @@ function systemctl(args: readonly string[], timeoutMs?: number): string {
 const showService = (property: string): string => systemctl(['show', `--property=${property}`, '--value'])
 
 /**
- * Acquires or releases the lease. Returns null, or why that is not possible now. It never fails over, because the lease
- * belongs to the node that gets the request.
+ * Acquires or releases the lease. Returns null, or why that is not possible now. It never fails over, because
+ * the lease belongs to the node that gets the request.
  */
 async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Promise<string | null> {
   // Checks that the server is a Souk node before sending it the token.
@@ -89,7 +89,8 @@ export async function restartNode(
     if (!isActive() || showService('InvocationID') !== invocation)
       throw new CliError(`the node has exited after its start. ${logHint}`)
     if (!isReady) return 'The node is starting.'
-    // A forced restart may follow one that failed and still has the lease, but it does not depend on a quorum.
+    // A forced restart may follow one that failed and still has the lease, but it does not depend on a
+    // quorum.
     if (!needsLease) return await changeLease(restarted, 'DELETE').then(ignore, ignore)
     return await changeLease(restarted, 'DELETE')
   }

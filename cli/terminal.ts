@@ -5,8 +5,8 @@ import type { Writable } from 'node:stream'
 let hasErrorHandler = false
 
 /**
- * Returns stdout, set up to exit the process on a write error. A running server must not call this, because a closed log
- * pipe would then stop it.
+ * Returns stdout, set up to exit the process on a write error. A running server must not call this, because a
+ * closed log pipe would then stop it.
  */
 export function standardOutput(): Writable {
   if (!hasErrorHandler) {
@@ -22,7 +22,10 @@ export function print(text: string): void {
   standardOutput().write(`${text}\n`)
 }
 
-/** A progress line on stderr that is updated in place. Prints nothing unless stderr is a terminal. Declare it with `using`. */
+/**
+ * A progress line on stderr that is updated in place. Prints nothing unless stderr is a terminal. Declare it
+ * with `using`.
+ */
 export class Progress {
   #shown = ''
 

@@ -19,7 +19,10 @@ import { slowPollIntervalMs } from './wait.ts'
 
 /** The timeout of one upload. It matches the server's own limit. */
 const uploadTimeoutMs = 3_600_000
-/** The most attempts per import. All attempts share an idempotency key, so each resumes where the last stopped. */
+/**
+ * The most attempts per import. All attempts share an idempotency key, so each resumes where the last
+ * stopped.
+ */
 const attemptsMax = 10
 /** How long to retry while no node responds. It is long enough for a node to restart. */
 const unreachableTimeoutMs = 60_000
@@ -83,13 +86,17 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
   }
 }
 
-/** Waits for an import's result. Returns a retryable failure as a CliError. @throws CliError for a rejected file */
+/**
+ * Waits for an import's result. Returns a retryable failure as a CliError.
+ * @throws CliError for a rejected file
+ */
 async function waitForImport(
   client: ClusterClient,
   response: Response,
   admin: ReturnType<ClusterClient['adminHeaders']>,
 ): Promise<ImportResponse | CliError> {
-  // 200 means that the server ignored `Prefer: respond-async` (RFC 7240) and responded with the finished import.
+  // 200 means that the server ignored `Prefer: respond-async` (RFC 7240) and responded with the finished
+  // import.
   if (response.status === 200) return (await response.json()) as ImportResponse
   const location = response.headers.get('location')
   const job = location === null ? null : await pollJob(client, location, admin)
@@ -126,7 +133,10 @@ async function send(
   })
 }
 
-/** Polls an import job until it ends. Returns null if the cluster no longer knows the job, or no node responds. */
+/**
+ * Polls an import job until it ends. Returns null if the cluster no longer knows the job, or no node
+ * responds.
+ */
 async function pollJob(
   client: ClusterClient,
   location: string,

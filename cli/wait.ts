@@ -20,7 +20,9 @@ export async function waitUntil(
   return true
 }
 
-/** Polls `findBlocker`, shows the reason it returns, and stops at null. On timeout, returns the last reason. */
+/**
+ * Polls `findBlocker`, shows the reason it returns, and stops at null. On timeout, returns the last reason.
+ */
 export async function waitWithProgress(
   findBlocker: () => Promise<string | null>,
   timeoutMs: number,

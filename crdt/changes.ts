@@ -46,8 +46,9 @@ function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null 
 }
 
 /**
- * Returns the tombstones for the entries that an edit removes or replaces. Both the entry id (dot) and the request id (tag)
- * get one, because a retry on another node re-creates the entry with a new dot but the same tag.
+ * Returns the tombstones for the entries that an edit removes or replaces. Both the entry id (dot) and the
+ * request id (tag) get one, because a retry on another node re-creates the entry with a new dot but the same
+ * tag.
  */
 function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
@@ -65,7 +66,9 @@ function checkMetadataFits(set: OperationSet, line: LineKey): void {
     throw new SoukError('too-large', `a cart holds at most ${cartMetadataSizeBytesMax} bytes of metadata`)
 }
 
-/** Returns the operations of a shopper's edit; none for a retry or a no-op. Throws like `CartDocument.edit`. */
+/**
+ * Returns the operations of a shopper's edit; none for a retry or a no-op. Throws like `CartDocument.edit`.
+ */
 export function createEditOperations(
   set: OperationSet,
   edit: CartEdit,
@@ -91,8 +94,8 @@ export function createEditOperations(
 }
 
 /**
- * Returns the operations that record an order's outcome. A placed order's cart entries are marked sold and removed. A
- * refused order's entries become visible again, except those that other orders bought.
+ * Returns the operations that record an order's outcome. A placed order's cart entries are marked sold and
+ * removed. A refused order's entries become visible again, except those that other orders bought.
  */
 export function createOutcomeOperations(
   set: OperationSet,
@@ -125,8 +128,8 @@ export function createOutcomeOperations(
 }
 
 /**
- * Returns the operations that mark cart entries as sold, by request id (tag). Skips entries that compaction has already
- * dropped, so that a redelivered sale adds nothing.
+ * Returns the operations that mark cart entries as sold, by request id (tag). Skips entries that compaction
+ * has already dropped, so that a redelivered sale adds nothing.
  */
 export function createSoldOperations(set: OperationSet, order: OrderId, tags: readonly Tag[]): Operation[] {
   const isCompacted = (tag: Tag): boolean =>

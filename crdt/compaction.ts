@@ -15,7 +15,10 @@ import {
 import { shortenHash, type Summary } from './summaries.ts'
 import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts'
 
-/** Returns the entry ids (dots) that have a tombstone or a sale, even if the entry itself has not been replicated here yet. */
+/**
+ * Returns the entry ids (dots) that have a tombstone or a sale, even if the entry itself has not been
+ * replicated here yet.
+ */
 function explicitlyRemovedDots(set: OperationSet): Set<string> {
   const names = [...set.removed, ...set.sold.keys()].filter((name) => !isKeyedTag(name))
   for (const summary of set.summaries.values()) names.push(...summary.removedDots)
@@ -23,8 +26,9 @@ function explicitlyRemovedDots(set: OperationSet): Set<string> {
 }
 
 /**
- * Returns the highest `n` such that all of the writer's cart entries 1 to `n` were observed. It stops at the first gap,
- * because updates can arrive out of order and compaction must not treat an entry still in flight as removed.
+ * Returns the highest `n` such that all of the writer's cart entries 1 to `n` were observed. It stops at the
+ * first gap, because updates can arrive out of order and compaction must not treat an entry still in flight
+ * as removed.
  */
 function contiguousCounter(set: OperationSet, writer: string): number {
   let n = 0
@@ -38,8 +42,9 @@ function contiguousCounter(set: OperationSet, writer: string): number {
 }
 
 /**
- * Returns whether `set` knows every cart entry of `writer` that a compaction's summary lists as live. Compaction writes
- * those entries together with the summary, so a missing entry means that the summary can't be trusted.
+ * Returns whether `set` knows every cart entry of `writer` that a compaction's summary lists as live.
+ * Compaction writes those entries together with the summary, so a missing entry means that the summary can't
+ * be trusted.
  */
 function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): boolean {
   for (const dot of summary.live) {
@@ -49,8 +54,9 @@ function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): bo
 }
 
 /**
- * Returns the tombstones of idempotency keys that compaction keeps, so that a late retry can't re-add a removed entry. At
- * most `retainedKeysMax` from the last `requestKeyHours` hours, oldest first, each with the hour of its compaction.
+ * Returns the tombstones of idempotency keys that compaction keeps, so that a late retry can't re-add a
+ * removed entry. At most `retainedKeysMax` from the last `requestKeyHours` hours, oldest first, each with the
+ * hour of its compaction.
  */
 function retainedTagTombstones(set: OperationSet, hour: number): Map<string, number> {
   const hours = new Map<string, number>()
@@ -66,7 +72,8 @@ function retainedTagTombstones(set: OperationSet, hour: number): Map<string, num
     hours.delete(name)
     hours.set(name, hour)
   }
-  // Times are rounded down to the hour, so `<=` is needed to keep each tombstone for the full retention period.
+  // Times are rounded down to the hour, so `<=` is needed to keep each tombstone for the full retention
+  // period.
   const recent = [...hours].filter(([, compactedHour]) => hour - compactedHour <= requestKeyHours)
   recent.sort(([, hourA], [, hourB]) => hourA - hourB)
   return new Map(recent.slice(-retainedKeysMax))
@@ -77,9 +84,9 @@ function limitHashes(names: readonly string[]): string[] {
 }
 
 /**
- * Returns the operations of the compacted document: a summary of what was dropped, the live entries, pending order intents,
- * and the accounts that a guest's cart was merged into. `before` and `lineage` are the document's old and new ids, and
- * `earlier` lists its previous content hashes.
+ * Returns the operations of the compacted document: a summary of what was dropped, the live entries, pending
+ * order intents, and the accounts that a guest's cart was merged into. `before` and `lineage` are the
+ * document's old and new ids, and `earlier` lists its previous content hashes.
  */
 export function createCompactedOperations(
   set: OperationSet,
@@ -113,8 +120,8 @@ export function createCompactedOperations(
 }
 
 /**
- * Returns whether `other` is an earlier state of the cart that was compacted into `target`. The caller then skips merging
- * `other`, which would reintroduce everything that compaction dropped.
+ * Returns whether `other` is an earlier state of the cart that was compacted into `target`. The caller then
+ * skips merging `other`, which would reintroduce everything that compaction dropped.
  */
 export function isCoveredBySummary(target: OperationSet, lineage: string, other: OperationSet): boolean {
   return target.summaries.get(lineage)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
@@ -141,9 +148,10 @@ function isUnknown(target: OperationSet, operation: Operation): boolean {
 }
 
 /**
- * Returns the operations of `source` that `target` lacks, without removed entries. An entry that was removed only by its
- * request id (tag) yields a tombstone for its entry id (dot), so that it can't reappear when the tag's tombstone expires.
- * With `forwarded`, the result includes the marker that names the account a guest's cart was merged into.
+ * Returns the operations of `source` that `target` lacks, without removed entries. An entry that was removed
+ * only by its request id (tag) yields a tombstone for its entry id (dot), so that it can't reappear when the
+ * tag's tombstone expires. With `forwarded`, the result includes the marker that names the account a guest's
+ * cart was merged into.
  */
 export function findMissingOperations(
   target: OperationSet,

@@ -26,7 +26,10 @@ const magic = 0xc5
 const versionYjs1 = 1
 const fixedSizeBytes = 12
 const checksumSizeBytes = 8
-/** The highest allowed generation (number of compactions of a cart). It lasts a century at one compaction per second. */
+/**
+ * The highest allowed generation (number of compactions of a cart). It lasts a century at one compaction per
+ * second.
+ */
 export const generationMax = 0xffff_fffe
 
 /** Creates the error for a document with an invalid part. */
@@ -62,8 +65,8 @@ export function encodeFrame(frame: Frame): Uint8Array {
 }
 
 /**
- * Reads a frame's lineage (the document's id since its last compaction) without verifying the checksum. Returns null if the
- * bytes are not a frame.
+ * Reads a frame's lineage (the document's id since its last compaction) without verifying the checksum.
+ * Returns null if the bytes are not a frame.
  */
 export function peekLineage(bytes: Uint8Array): string | null {
   if (bytes.length < fixedSizeBytes || bytes[0] !== magic) return null
@@ -71,7 +74,10 @@ export function peekLineage(bytes: Uint8Array): string | null {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1', fixedSizeBytes, end)
 }
 
-/** Decodes a frame and verifies its checksum. @throws `too-large`, `invalid-request` */
+/**
+ * Decodes a frame and verifies its checksum.
+ * @throws `too-large`, `invalid-request`
+ */
 export function decodeFrame(bytes: Uint8Array): Frame {
   if (bytes.byteLength > cartDocumentSizeBytesMax) throw tooLarge()
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)

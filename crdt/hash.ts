@@ -7,7 +7,9 @@ import type { CartEdit, RequestKey } from './types.ts'
 export const writerLength = 12
 /** The length of an idempotency key's hash (96 bits), enough to avoid collisions across all carts. */
 export const keyHashLength = 16
-/** The length of a cart edit's hash. 48 bits suffice to tell apart edits sent with the same idempotency key. */
+/**
+ * The length of a cart edit's hash. 48 bits suffice to tell apart edits sent with the same idempotency key.
+ */
 export const editHashLength = 8
 
 function hashText(purpose: string, parts: readonly (string | number)[], length: number): string {
@@ -15,15 +17,18 @@ function hashText(purpose: string, parts: readonly (string | number)[], length: 
 }
 
 /**
- * Returns the id under which one run (`incarnation`) of a node writes to one user's cart. Cart entries are numbered per
- * writer id, so to avoid duplicate numbers, `nonce` must change after a failed write, and `incarnation` must be random: a
- * counter would repeat after a disk restore.
+ * Returns the id under which one run (`incarnation`) of a node writes to one user's cart. Cart entries are
+ * numbered per writer id, so to avoid duplicate numbers, `nonce` must change after a failed write, and
+ * `incarnation` must be random: a counter would repeat after a disk restore.
  */
 export function writerId(user: UserId, incarnation: string, nonce: number | string): string {
   return hashText('writer', [user, incarnation, String(nonce)], writerLength)
 }
 
-/** Hashes an edit. The hash is stored with the edit's idempotency key, to detect reuse of the key for another edit. */
+/**
+ * Hashes an edit. The hash is stored with the edit's idempotency key, to detect reuse of the key for another
+ * edit.
+ */
 export function hashEdit(edit: CartEdit): string {
   const line = edit.kind === 'clear' ? '' : toLineId(edit)
   const quantity = edit.kind === 'add' || edit.kind === 'set' ? edit.quantity : 0
@@ -35,7 +40,9 @@ export function requestKey(user: UserId, key: string, edit: CartEdit): RequestKe
   return { keyHash: hashText('request', [user, key], keyHashLength), operationHash: hashEdit(edit) }
 }
 
-/** Creates a lineage id, which names a cart document until its next compaction, from at least 12 random bytes. */
+/**
+ * Creates a lineage id, which names a cart document until its next compaction, from at least 12 random bytes.
+ */
 export function newLineage(random: Uint8Array): string {
   return Buffer.from(random.subarray(0, 12)).toString('base64url')
 }

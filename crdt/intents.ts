@@ -15,12 +15,20 @@ import { dotPattern, tagPattern } from './names.ts'
 import { contactFields, contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
 import type { IntentLine, OrderIntent, OrderOutcome, OrderTerms } from './types.ts'
 
-/** An order outcome as the cart stores it. The entries that a placed order bought are stored as separate operations. */
+/**
+ * An order outcome as the cart stores it. The entries that a placed order bought are stored as separate
+ * operations.
+ */
 export type RecordedOutcome = { readonly status: 'placed' } | Exclude<OrderOutcome, { status: 'placed' }>
 
-/** The most items in a list of an order intent. It exceeds `cartEntriesMax`, because merged carts can be larger. */
+/**
+ * The most items in a list of an order intent. It exceeds `cartEntriesMax`, because merged carts can be
+ * larger.
+ */
 const listLengthMax = 5_000
-/** The maximum length of a hash or reason code in an order intent or outcome. It fits 512 bits in hexadecimal. */
+/**
+ * The maximum length of a hash or reason code in an order intent or outcome. It fits 512 bits in hexadecimal.
+ */
 const hashLengthMax = 128
 /** Longest note or address field. The HTTP API has stricter limits. */
 const textLengthMax = 4_000
@@ -65,7 +73,10 @@ function parseLine(value: unknown): IntentLine {
   }
 }
 
-/** Validates metadata, and puts its keys in canonical order. @throws `invalid-request` */
+/**
+ * Validates metadata, and puts its keys in canonical order.
+ * @throws `invalid-request`
+ */
 export function parseMetadata(raw: unknown): Metadata {
   const { data } = metadataSchema.safeParse(raw)
   if (data === undefined) throw invalidDocument('metadata')
@@ -85,7 +96,10 @@ const nestedFields: { readonly [field: string]: readonly string[] } = {
   billingAddress: contactSchema.shape.billingAddress.unwrap().keyof().options,
 }
 
-/** Parses the named checkout fields, skipping absent ones. All are strings, except for the nested ones and metadata. */
+/**
+ * Parses the named checkout fields, skipping absent ones. All are strings, except for the nested ones and
+ * metadata.
+ */
 function parseDetails(raw: Raw, fields: readonly string[]): OrderDetails {
   const details: { [field: string]: unknown } = {}
   for (const field of fields) {
@@ -138,7 +152,10 @@ export function canonicalIntent(intent: OrderIntent): string {
   return JSON.stringify(canonicalFields(intent))
 }
 
-/** Parses an intent. @throws `invalid-request` unless the text is canonical. */
+/**
+ * Parses an intent.
+ * @throws `invalid-request` unless the text is canonical.
+ */
 export function parseIntent(value: string): OrderIntent {
   const intent = canonicalFields(parseObject(JSON.parse(value), 'intent'))
   if (JSON.stringify(intent) !== value) throw invalidDocument('intent is not canonical')
@@ -163,7 +180,10 @@ export function canonicalOutcome(outcome: OrderOutcome): string {
   return JSON.stringify(checkedOutcome(outcome))
 }
 
-/** Parses an outcome. @throws `invalid-request` unless the text is canonical. */
+/**
+ * Parses an outcome.
+ * @throws `invalid-request` unless the text is canonical.
+ */
 export function parseOutcome(value: string): RecordedOutcome {
   const outcome = checkedOutcome(parseObject(JSON.parse(value), 'outcome'))
   if (JSON.stringify(outcome) !== value) throw invalidDocument('outcome is not canonical')

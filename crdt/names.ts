@@ -13,12 +13,17 @@ export const writerPattern = new RegExp(`^${letter}{${writerLength}}$`)
 export const dotPattern = new RegExp(`^${dot}$`)
 /** Matches a request id derived from an idempotency key: `k:`, the key's hash, and the cart edit's hash. */
 export const keyedTagPattern = new RegExp(`^${keyedTag}$`)
-/** Matches a tag, the id of a shopper's request: derived from its idempotency key, or else equal to its cart entry's id. */
+/**
+ * Matches a tag, the id of a shopper's request: derived from its idempotency key, or else equal to its cart
+ * entry's id.
+ */
 export const tagPattern = new RegExp(`^(?:${dot}|${keyedTag})$`)
 /** Matches a lineage id, which names a document from its creation or compaction until the next compaction. */
 export const lineagePattern = new RegExp(`^${letter}{8,32}$`)
 
-/** Returns whether a request id (tag) derives from an idempotency key, as opposed to being a cart entry's id. */
+/**
+ * Returns whether a request id (tag) derives from an idempotency key, as opposed to being a cart entry's id.
+ */
 export function isKeyedTag(name: string): boolean {
   return name.startsWith('k:')
 }

@@ -7,7 +7,9 @@ import { mapNames, type CartEntry, type Operation, type OperationValue, type Map
 import { isRemovedInSummary, type Summary } from './summaries.ts'
 import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
 
-/** Ranks conflicting outcomes of one order, which only a bug could cause. `placed` wins, so sales are kept. */
+/**
+ * Ranks conflicting outcomes of one order, which only a bug could cause. `placed` wins, so sales are kept.
+ */
 const outcomeRank = { placed: 0, refused: 1, cancelled: 2 }
 
 function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => number {
@@ -17,7 +19,10 @@ function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => n
 const noOperations: ReadonlyMap<string, Operation> = new Map()
 const byDot = ascendingBy((entry: CartEntry) => entry.dot)
 
-/** Adds `value` to the list under `key`, unless it is there. Nearly all lists have one value, for which a Set is wasteful. */
+/**
+ * Adds `value` to the list under `key`, unless it is there. Nearly all lists have one value, for which a Set
+ * is wasteful.
+ */
 function addToList<Key, Value>(lists: Map<Key, readonly Value[]>, key: Key, value: Value): void {
   const list = lists.get(key)
   if (list === undefined) lists.set(key, [value])
@@ -44,7 +49,10 @@ export class OperationSet {
   private hashCache: string | null = null
   private readonly digest = new RunningDigest()
 
-  /** Adds an operation; returns false for a duplicate. The caller must have checked that a known key has the same value. */
+  /**
+   * Adds an operation; returns false for a duplicate. The caller must have checked that a known key has the
+   * same value.
+   */
   add(operation: Operation): boolean {
     const map = (this.byMap[operation.map] ??= new Map())
     if (map.has(operation.key)) return false
@@ -106,7 +114,10 @@ export class OperationSet {
     }
   }
 
-  /** Indexes an id. For `writer.counter` it tracks the highest counter; for a `k:…` request id, the edit's hash. */
+  /**
+   * Indexes an id. For `writer.counter` it tracks the highest counter; for a `k:…` request id, the edit's
+   * hash.
+   */
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
@@ -146,7 +157,9 @@ export class OperationSet {
     return `${writer}.${(this.counters.get(writer) ?? 0) + 1}`
   }
 
-  /** Returns each writer (one run of a node that edited this cart) with the highest entry number seen from it. */
+  /**
+   * Returns each writer (one run of a node that edited this cart) with the highest entry number seen from it.
+   */
   writers(): Iterable<[string, number]> {
     return this.counters
   }
@@ -167,7 +180,10 @@ export class OperationSet {
     return this.isDotRemoved(entry.dot) || (entry.tag !== entry.dot && this.isTagRemoved(entry.tag))
   }
 
-  /** Returns the entries that are neither removed nor sold, sorted by id. Includes those reserved by a pending order. */
+  /**
+   * Returns the entries that are neither removed nor sold, sorted by id. Includes those reserved by a pending
+   * order.
+   */
   live(): readonly CartEntry[] {
     this.liveCache ??= [...this.entries.values()].filter((entry) => !this.isRemoved(entry)).sort(byDot)
     return this.liveCache
@@ -201,15 +217,18 @@ export class OperationSet {
   }
 
   /**
-   * Returns the request ids (tags) of the entries that pending orders reserve. An order reserves nothing if the home server
-   * found the cart empty or different from what the shopper saw, because that order will be refused.
+   * Returns the request ids (tags) of the entries that pending orders reserve. An order reserves nothing if
+   * the home server found the cart empty or different from what the shopper saw, because that order will be
+   * refused.
    */
   private reservedTags(): Set<Tag> {
     const agreed = this.pendingIntents().filter((intent) => intent.verdict === 'agreed')
     return new Set(agreed.flatMap((intent) => intent.tags))
   }
 
-  /** Returns the live entries that no pending order reserves. A request retried on another node can have two. */
+  /**
+   * Returns the live entries that no pending order reserves. A request retried on another node can have two.
+   */
   visible(): readonly CartEntry[] {
     if (this.intentsByOrder.size === 0) return this.live()
     const reserved = this.reservedTags()
@@ -257,14 +276,19 @@ function toDigestInput({ map, key, value }: Operation): string {
   return JSON.stringify([map, key, value])
 }
 
-/** Returns the content hash after adding operations, which must all be new, to the content with hash `before`. */
+/**
+ * Returns the content hash after adding operations, which must all be new, to the content with hash `before`.
+ */
 export function hashAfter(before: string, operations: readonly Operation[]): string {
   const digest = new RunningDigest(before as Digest)
   for (const operation of operations) digest.add(toDigestInput(operation))
   return digest.toDigest()
 }
 
-/** Returns the entries with their lines. A line's quantity is its largest `set` plus all `add`s, counting retries once. */
+/**
+ * Returns the entries with their lines. A line's quantity is its largest `set` plus all `add`s, counting
+ * retries once.
+ */
 export function toCheckout(entries: readonly CartEntry[]): Checkout {
   const tags = new Set<Tag>()
   const sums = new Map<string, { entry: CartEntry; largestSet: number; added: number }>()

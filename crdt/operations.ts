@@ -22,8 +22,10 @@ import { formatSummary, parseSummary, type Summary } from './summaries.ts'
 import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 
 /**
- * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.
- * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?], or with metadata [kind, variant id, quantity, tag or null, metadata]
+ * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation
+ * identically.
+ * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?], or with metadata [kind,
+ *   variant id, quantity, tag or null, metadata]
  * - `x` tombstones: dot or request id → 1
  * - `s` sales: tag/order id → 1
  * - `i` order intents: order id/content hash → intent
@@ -38,8 +40,8 @@ export type MapName = (typeof mapNames)[number]
 export type OperationValue = string | 1
 
 /**
- * A cart entry: adds to (`a`) or sets (`s`) a line's quantity. `dot` is its unique id. `tag` identifies the shopper's
- * request, so retries share it; without an idempotency key it equals `dot`.
+ * A cart entry: adds to (`a`) or sets (`s`) a line's quantity. `dot` is its unique id. `tag` identifies the
+ * shopper's request, so retries share it; without an idempotency key it equals `dot`.
  */
 export type CartEntry = LineKey & {
   readonly dot: string
@@ -56,10 +58,15 @@ type Payload =
   | { readonly map: 'd'; readonly order: OrderId; readonly outcome: RecordedOutcome }
   | { readonly map: 'b'; readonly lineage: string; readonly summary: Summary }
   | { readonly map: 'f'; readonly account: UserId }
-/** An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload. */
+/**
+ * An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload.
+ */
 export type Operation = Payload & { readonly key: string; readonly value: OperationValue }
 
-/** The length of the hash in a map key `orderId/hash`. 72 bits tell apart the intents or outcomes of one order. */
+/**
+ * The length of the hash in a map key `orderId/hash`. 72 bits tell apart the intents or outcomes of one
+ * order.
+ */
 const contentHashLength = 12
 
 /** Validates the fields of a cart entry. Without a `keyedTag`, the entry's tag is its dot. */
@@ -88,8 +95,8 @@ function parseEntry(dot: string, value: OperationValue): CartEntry {
 }
 
 /**
- * Returns whether `tag` is a well-formed request id that ends with the hash of this entry's edit, so that an entry can't
- * claim the idempotency key of a different edit.
+ * Returns whether `tag` is a well-formed request id that ends with the hash of this entry's edit, so that an
+ * entry can't claim the idempotency key of a different edit.
  */
 function isValidTag(tag: unknown, entry: CartEntry): boolean {
   if (typeof tag !== 'string' || !keyedTagPattern.test(tag)) return false
@@ -156,7 +163,8 @@ function parsePayload(map: MapName, key: string, value: OperationValue): Operati
 const mapsWithText: ReadonlySet<MapName> = new Set(['e', 'i', 'd', 'b'])
 
 /**
- * Validates and parses an operation. Local operations pass the same checks, so peers accept whatever is written here.
+ * Validates and parses an operation. Local operations pass the same checks, so peers accept whatever is
+ * written here.
  * @throws `invalid-request`
  */
 export function parseOperation(map: MapName, key: string, value: unknown): Operation {
@@ -197,7 +205,9 @@ export function outcomeOperation(order: OrderId, outcome: OrderOutcome): Operati
   return parseOperation('d', contentKey(order, value), value)
 }
 
-/** Creates the operation that stores a compaction's summary, keyed by the compacted document's id (`lineage`). */
+/**
+ * Creates the operation that stores a compaction's summary, keyed by the compacted document's id (`lineage`).
+ */
 export function summaryOperation(lineage: string, summary: Summary): Operation {
   return parseOperation('b', lineage, formatSummary(summary))
 }

@@ -33,8 +33,9 @@ export function pickAddress(contact: Contact): Address {
 export const noteLengthMax = 2_000
 
 /**
- * Schema of what the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all derive their
- * fields from it, and treat them as personal data. Every field but `contact` and `metadata` must be an optional text.
+ * Schema of what the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all
+ * derive their fields from it, and treat them as personal data. Every field but `contact` and `metadata` must
+ * be an optional text.
  */
 export const orderDetailsSchema = z.object({
   contact: contactSchema.optional(),
@@ -46,7 +47,10 @@ export type OrderDetails = z.infer<typeof orderDetailsSchema>
 /** The fields of `OrderDetails`, in the canonical order of the cart document. */
 export const orderDetailFields = orderDetailsSchema.keyof().options
 
-/** Schema of the metadata of an order's lines, by index. It is personal data, so it is kept apart from the lines. */
+/**
+ * Schema of the metadata of an order's lines, by index. It is personal data, so it is kept apart from the
+ * lines.
+ */
 export const lineMetadataSchema = z.array(metadataSchema.nullable())
 /** The metadata of an order's lines, by index. */
 export type LineMetadata = z.infer<typeof lineMetadataSchema>

@@ -5,8 +5,8 @@ import { compactedHashesMax } from './types.ts'
 /** What a compacted document remembers of the operations that compaction dropped. */
 export type Summary = {
   /**
-   * Version vector: for each writer (one run of a node), the number up to which all of its cart entries were seen. A seen
-   * entry that is not in `live` has been removed.
+   * Version vector: for each writer (one run of a node), the number up to which all of its cart entries were
+   * seen. A seen entry that is not in `live` has been removed.
    */
   readonly seen: ReadonlyMap<string, number>
   readonly live: ReadonlySet<string>
@@ -66,7 +66,10 @@ function parseRemovedTags(raw: unknown): Map<string, number> {
   return tags
 }
 
-/** Parses a summary. @throws `invalid-request` unless the text is exactly what `formatSummary` writes. */
+/**
+ * Parses a summary.
+ * @throws `invalid-request` unless the text is exactly what `formatSummary` writes.
+ */
 export function parseSummary(text: string): Summary {
   const raw: unknown = JSON.parse(text)
   if (!Array.isArray(raw) || raw.length !== 5) throw invalidDocument('summary')

@@ -32,13 +32,19 @@ export type OrderTerms = {
   readonly discountCode?: string | undefined
   /** `orderIntentSchema` checks that it names a payment method. */
   readonly paymentMethod?: string | undefined
-  /** Identifies the network that the request came from, for the limits on unpaid orders. Without it, none applies. */
+  /**
+   * Identifies the network that the request came from, for the limits on unpaid orders. Without it, none
+   * applies.
+   */
   readonly client?: string | undefined
   /** The log index of the last change in availability that the node with the request knew of. */
   readonly availabilityIndex: number
 }
 
-/** A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` identify the cart entries to buy. */
+/**
+ * A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` identify the cart entries
+ * to buy.
+ */
 export type OrderIntent = Readonly<OrderDetails> & {
   readonly id: OrderId
   readonly user: UserId
@@ -51,16 +57,20 @@ export type OrderIntent = Readonly<OrderDetails> & {
   readonly tags: readonly Tag[]
   readonly dots: readonly string[]
   readonly catalogVersion: number
-  /** Whether the cart matched what the shopper saw. Unless `agreed`, nothing is reserved and the order is refused. */
+  /**
+   * Whether the cart matched what the shopper saw. Unless `agreed`, nothing is reserved and the order is
+   * refused.
+   */
   readonly verdict: 'agreed' | 'cart-changed' | 'empty-cart'
   readonly createdAtMs: number
   readonly terms: OrderTerms
 }
 
 /**
- * The committed result of an order. `tags` identify the cart entries that it bought. These can differ from the entries in
- * this replica's intent: two home servers can create different intents for one order id, and the first one applied wins. An
- * order that is canceled after it was placed stays `placed` here, because its entries stay sold.
+ * The committed result of an order. `tags` identify the cart entries that it bought. These can differ from
+ * the entries in this replica's intent: two home servers can create different intents for one order id, and
+ * the first one applied wins. An order that is canceled after it was placed stays `placed` here, because its
+ * entries stay sold.
  */
 export type OrderOutcome =
   | { readonly status: 'placed'; readonly tags: readonly Tag[] }
@@ -85,9 +95,10 @@ export type Checkout = {
 }
 
 /**
- * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, the peer's compacted document
- * replaced it, so it must be persisted in full. `additions` are the newly visible lines. `need-full` means that the peer's delta
- * does not apply to this document, so the peer must send its full state.
+ * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, the peer's
+ * compacted document replaced it, so it must be persisted in full. `additions` are the newly visible lines.
+ * `need-full` means that the peer's delta does not apply to this document, so the peer must send its full
+ * state.
  */
 export type MergeResult =
   | {
@@ -98,13 +109,18 @@ export type MergeResult =
     }
   | { readonly kind: 'need-full' }
 
-/** The largest encoded cart accepted from disk or a peer. It fits 1,000 entries and an order for all of them. */
+/**
+ * The largest encoded cart accepted from disk or a peer. It fits 1,000 entries and an order for all of them.
+ */
 export const cartDocumentSizeBytesMax = 1_048_576
 /** The cart size at which adding items fails. Merged replicas then still fit `cartDocumentSizeBytesMax`. */
 export const cartEditSizeBytesMax = 262_144
 /** The number of unremoved, unsold entries at which a cart rejects further additions. */
 export const cartEntriesMax = 1_000
-/** The most metadata of a cart's lines together, as JSON. It fits one line with the longest keys and values in ASCII. */
+/**
+ * The most metadata of a cart's lines together, as JSON. It fits one line with the longest keys and values in
+ * ASCII.
+ */
 export const cartMetadataSizeBytesMax = 32_768
 /** Largest quantity of one edit. */
 export const quantityMax = 999
@@ -112,15 +128,19 @@ export const quantityMax = 999
 export const compactionSizeBytesMin = 8_192
 /** A cart is compacted when it has grown to this multiple of its size after the previous compaction. */
 export const compactionGrowthFactor = 3
-/** How many hours compaction keeps a removed entry's idempotency key, so that a late retry does not add the entry again. */
+/**
+ * How many hours compaction keeps a removed entry's idempotency key, so that a late retry does not add the
+ * entry again.
+ */
 export const requestKeyHours = 24
 /**
- * How many earlier content hashes a compacted document remembers. A replica with one of them needs no merge; an older
- * replica is merged operation by operation.
+ * How many earlier content hashes a compacted document remembers. A replica with one of them needs no merge;
+ * an older replica is merged operation by operation.
  */
 export const compactedHashesMax = 24
 /**
- * How many idempotency keys of removed cart entries a compaction keeps, so that late retries are ignored. Keeping the
- * newest 200 takes a margin, because the removal order of the 50 or so keys between two compactions is unknown.
+ * How many idempotency keys of removed cart entries a compaction keeps, so that late retries are ignored.
+ * Keeping the newest 200 takes a margin, because the removal order of the 50 or so keys between two
+ * compactions is unknown.
  */
 export const retainedKeysMax = 320

@@ -1,6 +1,6 @@
 /**
- * Validates and applies Yjs updates. Each Yjs struct (item) of a cart sets one key of a top-level map, so an update can be
- * checked before Yjs applies it.
+ * Validates and applies Yjs updates. Each Yjs struct (item) of a cart sets one key of a top-level map, so an
+ * update can be checked before Yjs applies it.
  */
 
 import * as Y from 'yjs'
@@ -8,7 +8,10 @@ import { SoukError, assert } from '../node/util/errors.ts'
 import { sha256 } from './hash.ts'
 import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 
-/** The most Yjs structs accepted in an update. A valid update reaches the 1 MiB size limit before it has this many. */
+/**
+ * The most Yjs structs accepted in an update. A valid update reaches the 1 MiB size limit before it has this
+ * many.
+ */
 const structsMax = 40_000
 const clientIdMax = 0xffff_ffff
 /** The size of a Yjs update without structs and deletions. */
@@ -21,8 +24,8 @@ export type CheckedUpdate = {
   /** The clock ranges, per Yjs client, that the update covers. `to` is exclusive. */
   readonly ranges: readonly { readonly client: number; readonly from: number; readonly to: number }[]
   /**
-   * Whether the update deletes Yjs items. That is valid in a full state: Yjs deletes one copy if two replicas wrote the
-   * same key.
+   * Whether the update deletes Yjs items. That is valid in a full state: Yjs deletes one copy if two replicas
+   * wrote the same key.
    */
   readonly hasDeletions: boolean
   readonly update: Uint8Array
@@ -30,12 +33,14 @@ export type CheckedUpdate = {
 
 /** Creates an empty Yjs document. Yjs adds each root map at its first use, and most carts use only one. */
 export function newDocument(): Y.Doc {
-  // Yjs deletes one of two items with the same key; `gc: false` keeps both readable as operations. The fixed guid avoids
-  // randomness.
+  // Yjs deletes one of two items with the same key; `gc: false` keeps both readable as operations. The fixed
+  // guid avoids randomness.
   return new Y.Doc({ gc: false, guid: 'cart' })
 }
 
-/** Returns a Yjs client id that `doc` has not seen, preferably `wanted`. Reusing an id makes replicas diverge. */
+/**
+ * Returns a Yjs client id that `doc` has not seen, preferably `wanted`. Reusing an id makes replicas diverge.
+ */
 export function unusedClientId(doc: Y.Doc, wanted: number): number {
   let clientId = wanted >>> 0
   while (doc.store.clients.has(clientId)) {
@@ -44,7 +49,10 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
   return clientId
 }
 
-/** Returns the Yjs client id of `before` for its replacement `successor`, or a new id if a peer has used that id. */
+/**
+ * Returns the Yjs client id of `before` for its replacement `successor`, or a new id if a peer has used that
+ * id.
+ */
 export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)
   return isOurs ? before.clientID : unusedClientId(successor, before.clientID)
@@ -83,12 +91,15 @@ function toOperation(struct: Decoded['structs'][number]): Operation {
   }
 }
 
-/** Validates an update and parses its structs as operations, without applying it. @throws `invalid-request` */
+/**
+ * Validates an update and parses its structs as operations, without applying it.
+ * @throws `invalid-request`
+ */
 export function checkUpdate(update: Uint8Array): CheckedUpdate {
   const { structs, ds } = decode(update)
   if (structs.length > structsMax) throw invalidUpdate('too many structs')
-  // An empty update must be exactly two bytes. This rejects Yjs's v2 encoding, which would decode as an empty v1 update
-  // with trailing bytes.
+  // An empty update must be exactly two bytes. This rejects Yjs's v2 encoding, which would decode as an empty
+  // v1 update with trailing bytes.
   if (structs.length === 0 && (ds.clients.size > 0 || update.length !== emptyUpdateSizeBytes))
     throw invalidUpdate('empty')
   const operations = new Map<string, Operation>()
@@ -118,7 +129,8 @@ function hasPending(doc: Y.Doc): boolean {
 }
 
 /**
- * Applies the update to a copy of `doc` (null: an empty document). Returns null if the update depends on missing structs.
+ * Applies the update to a copy of `doc` (null: an empty document). Returns null if the update depends on
+ * missing structs.
  * @throws `invalid-request`
  */
 export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc | null {
@@ -133,8 +145,9 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
 }
 
 /**
- * Returns whether the update only appends: it has no deletions or duplicate keys, and continues the clocks of other Yjs
- * clients without a gap. If its keys are also new, which the caller checks, it can be applied in place. A null `doc` is empty.
+ * Returns whether the update only appends: it has no deletions or duplicate keys, and continues the clocks of
+ * other Yjs clients without a gap. If its keys are also new, which the caller checks, it can be applied in
+ * place. A null `doc` is empty.
  */
 export function isAppending(doc: Y.Doc | null, { operations, ranges, hasDeletions }: CheckedUpdate): boolean {
   const structs = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
@@ -154,7 +167,10 @@ export function append(doc: Y.Doc, checked: CheckedUpdate): void {
   checkPresent(doc, checked.operations)
 }
 
-/** Checks that the document has every operation with its original value. @throws `invalid-request` */
+/**
+ * Checks that the document has every operation with its original value.
+ * @throws `invalid-request`
+ */
 export function checkPresent(doc: Y.Doc, operations: Iterable<Operation>): void {
   for (const operation of operations) {
     if (doc.getMap(operation.map).get(operation.key) !== operation.value)

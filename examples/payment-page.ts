@@ -26,7 +26,10 @@ type Payment = {
 }
 type Options = { readonly shop: string; readonly key: string }
 
-/** How long the shopper waits for the shop to record a payment (longer than an election). Retries continue afterwards. */
+/**
+ * How long the shopper waits for the shop to record a payment (longer than an election). Retries continue
+ * afterwards.
+ */
 const redirectTimeoutMs = 5_000
 const pauseMs = 500
 const attemptsMax = 7_200
@@ -49,7 +52,10 @@ async function fetchPayment({ shop }: Options, reference: string): Promise<Payme
   return (await response.json()) as Payment
 }
 
-/** Reports a payment or refund, and returns the order's balance after it. `reference` makes the retries idempotent. */
+/**
+ * Reports a payment or refund, and returns the order's balance after it. `reference` makes the retries
+ * idempotent.
+ */
 async function report(
   { shop, key }: Options,
   path: string,

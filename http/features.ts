@@ -35,7 +35,10 @@ import { themeFeature } from './shop/theme/feature.ts'
 import { webhooksFeature } from './shop/webhooks/feature.ts'
 import { withdrawalsFeature } from './shop/withdrawals/feature.ts'
 
-/** The shop. To add a feature, append it to this list. The order is that of the API reference and of shared styles. */
+/**
+ * The shop. To add a feature, append it to this list. The order is that of the API reference and of shared
+ * styles.
+ */
 export const features = [
   catalogFeature,
   importsFeature,

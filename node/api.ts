@@ -16,7 +16,10 @@ export type { ApiKeys } from './shop/staff/api-keys.ts'
 export type { People } from './shop/staff/people.ts'
 export type { Person } from './shop/staff/person.ts'
 
-/** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
+/**
+ * What `http/` may call: the services of all modules, and a few values from the core. Expected errors are
+ * SoukErrors.
+ */
 export type NodeApi = ReturnType<typeof createApi>
 
 /** A type of event that a module declares. */
@@ -41,7 +44,10 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
      * Returns whether this shop is a copy, which sends nothing out and must not be taken for the live shop.
      */
     isCopy: trackValue(() => parts.fence.isCopy()),
-    /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
+    /**
+     * Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there
+     * was none.
+     */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),

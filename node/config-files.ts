@@ -78,7 +78,10 @@ function readStripeSecrets({
   return parseStripeSecrets(readFile(stripeKeyFile, 'stripe-key-file'), webhookText)
 }
 
-/** Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or invalid. */
+/**
+ * Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or
+ * invalid.
+ */
 export function readReloadableConfig(flags: NodeFlags) {
   // A new key takes effect at a restart, which it must not fail.
   readBackupKey(flags.backupKeyFile)

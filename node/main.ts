@@ -1,4 +1,6 @@
-/** The entry point of a node process: wires the node to the real disk, network and clock, and handles signals. */
+/**
+ * The entry point of a node process: wires the node to the real disk, network and clock, and handles signals.
+ */
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -66,7 +68,10 @@ import { ThrottledLog } from './util/throttled-log.ts'
 import { every } from './util/timing.ts'
 
 const exitFailed = 1
-/** Time limit for a graceful shutdown, counted after `--stop-delay`. It is below Kubernetes' 30 s grace period. */
+/**
+ * Time limit for a graceful shutdown, counted after `--stop-delay`. It is below Kubernetes' 30 s grace
+ * period.
+ */
 const stopTimeoutMs = 20_000
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
@@ -75,7 +80,10 @@ const selfDialTimeoutMs = 3_000
 const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
 const { version } = JSON.parse(manifest) as { version: string }
 
-/** Starts sampling event loop utilization, in percent, and returns a getter. It also triggers GC while the node is idle. */
+/**
+ * Starts sampling event loop utilization, in percent, and returns a getter. It also triggers GC while the
+ * node is idle.
+ */
 function startLoadMeter(clock: Clock): () => number {
   const collectIfIdle = createIdleCollector(processHeap())
   let last = performance.eventLoopUtilization()
@@ -89,7 +97,10 @@ function startLoadMeter(clock: Clock): () => number {
   return () => percent
 }
 
-/** Returns whether a terminal is attached. SIGHUP stops the node if its terminal has closed, and otherwise reloads. */
+/**
+ * Returns whether a terminal is attached. SIGHUP stops the node if its terminal has closed, and otherwise
+ * reloads.
+ */
 function hasTerminal(): boolean {
   return [0, 1, 2].some((descriptor) => isatty(descriptor))
 }
@@ -315,8 +326,8 @@ class NodeProcess {
   }
 
   /**
-   * Exits on an unexpected error, unless the node has already stopped serving after a storage failure, which makes work in
-   * progress fail.
+   * Exits on an unexpected error, unless the node has already stopped serving after a storage failure, which
+   * makes work in progress fail.
    */
   #onUnexpectedError(error: unknown, what: string): void {
     if (!this.#storage.isFenced) this.fail(error, what)
@@ -357,7 +368,9 @@ class NodeProcess {
     }
   }
 
-  /** Shuts down gracefully, without failing requests. A second signal skips the wait for the load balancer. */
+  /**
+   * Shuts down gracefully, without failing requests. A second signal skips the wait for the load balancer.
+   */
   async stop(signal: string): Promise<void> {
     if (this.#stopping) return this.#skipStopDelay.resolve()
     this.#stopping = true
@@ -392,14 +405,20 @@ class NodeProcess {
   }
 }
 
-/** Starts a node and resolves once it listens. It runs until a signal stops the process. @throws UsageError */
+/**
+ * Starts a node and resolves once it listens. It runs until a signal stops the process.
+ * @throws UsageError
+ */
 export async function runNode(flags: NodeFlags, variables: Variables): Promise<void> {
   // One small buffer keeps its whole pool in memory, which is 64 KiB by default.
   Buffer.poolSize = 8 * 1024
   await new NodeProcess(flags, variables).run()
 }
 
-/** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
+/**
+ * Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the
+ * operator.
+ */
 export async function recoverNode(
   flags: RecoveryChoice & BackupSource & { readonly data: string },
 ): Promise<string> {

@@ -1,4 +1,6 @@
-/** Builds the databases of the large shop with the modules' own table classes. They belong to no cluster yet. */
+/**
+ * Builds the databases of the large shop with the modules' own table classes. They belong to no cluster yet.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -56,7 +58,10 @@ function addAccounts({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
   shop.accounts.setDigest(digest.toDigest())
 }
 
-/** Stores each order in its final status, with its documents. Applying every transition would take three times as long. */
+/**
+ * Stores each order in its final status, with its documents. Applying every transition would take three times
+ * as long.
+ */
 function addOrders({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
   const { orders } = shop
   for (let number = 0; number < size.orders; number += 1) {

@@ -1,4 +1,7 @@
-/** Gives the built shop to the stopped nodes of a new cluster, as if each had installed a snapshot and got every cart. */
+/**
+ * Gives the built shop to the stopped nodes of a new cluster, as if each had installed a snapshot and got
+ * every cart.
+ */
 
 import { closeSync, copyFileSync, fsyncSync, openSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +28,10 @@ function openNode(directory: string) {
   )
 }
 
-/** Returns whether a running node has forgotten the server sets of the bootstrap, and has finished its hand-off to the current ones. */
+/**
+ * Returns whether a running node has forgotten the server sets of the bootstrap, and has finished its
+ * hand-off to the current ones.
+ */
 export function isSettled(directory: string): boolean {
   const read = (file: string, key: string): unknown => {
     using database = closing(new Database(join(directory, file), { readonly: true }))
@@ -38,7 +44,9 @@ export function isSettled(directory: string): boolean {
   return earlier.length === 0 && cursors?.placement === placement?.since && isHandedOff
 }
 
-/** Replaces `target` by a copy of `source`, and runs `sql` on it with the replaced database attached as `own`. */
+/**
+ * Replaces `target` by a copy of `source`, and runs `sql` on it with the replaced database attached as `own`.
+ */
 function replaceDatabase(source: string, target: string, sql: string): void {
   const copy = `${target}.new`
   copyFileSync(source, copy)
@@ -54,7 +62,10 @@ function replaceDatabase(source: string, target: string, sql: string): void {
   renameSync(copy, target)
 }
 
-/** Assigns each cart a home server, and moves the applied index beyond the shop's orders. Returns the applied state. */
+/**
+ * Assigns each cart a home server, and moves the applied index beyond the shop's orders. Returns the applied
+ * state.
+ */
 function adopt(directory: string, { index, nowMs }: BuiltShop) {
   using stores = openNode(directory)
   const { shop, local } = stores
@@ -71,7 +82,10 @@ function adopt(directory: string, { index, nowMs }: BuiltShop) {
   return shop.applied()
 }
 
-/** Installs the shop in the data directories of a cluster's three nodes. Each keeps its identity and its watermarks. */
+/**
+ * Installs the shop in the data directories of a cluster's three nodes. Each keeps its identity and its
+ * watermarks.
+ */
 export function installShop(built: BuiltShop, [first = '', ...others]: readonly string[]): void {
   const replace = (from: string, to: string, file: string, sql: string): void =>
     replaceDatabase(join(from, file), join(to, file), sql)

@@ -54,7 +54,10 @@ async function observe(limitMs: number, isDone: () => Promise<boolean>): Promise
   return false
 }
 
-/** Polls until `isDone`, and prints the polls that fail. @throws If that takes longer than `timeoutMs`. */
+/**
+ * Polls until `isDone`, and prints the polls that fail.
+ * @throws If that takes longer than `timeoutMs`.
+ */
 async function complete(what: string, isDone: () => Promise<boolean>): Promise<void> {
   const poll = () =>
     isDone().catch((error: unknown) => {
@@ -70,8 +73,8 @@ async function isSettled(cluster: Cluster, memberCount: number): Promise<boolean
 }
 
 /**
- * Polls a count until it reaches `target`, or returns false after `limitMs`. After each poll, it records the growth per
- * second, from when the count first grew if that was observed.
+ * Polls a count until it reaches `target`, or returns false after `limitMs`. After each poll, it records the
+ * growth per second, from when the count first grew if that was observed.
  */
 async function observeRate(
   limitMs: number,
@@ -203,7 +206,10 @@ async function changePrimary({ staff, limitMs }: Run): Promise<boolean> {
   return true
 }
 
-/** Adds a member, and waits until it has its carts and the others have deleted those that they no longer store. */
+/**
+ * Adds a member, and waits until it has its carts and the others have deleted those that they no longer
+ * store.
+ */
 async function join({ cluster, shoppers, built: { size }, figures }: Run): Promise<boolean> {
   const url = cluster.launcher.url('n4')
   const responds = async (path: string) =>

@@ -1,4 +1,7 @@
-/** The entry point of the nodes: `souk`, with a probe that records the event loop's turns from when the node listens. */
+/**
+ * The entry point of the nodes: `souk`, with a probe that records the event loop's turns from when the node
+ * listens.
+ */
 
 import { createWriteStream, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'

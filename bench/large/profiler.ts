@@ -32,7 +32,10 @@ function listSamples({ nodes, samples = [], timeDeltas = [], startTime }: Profil
   })
 }
 
-/** Profiles the main thread. At exit, writes the causes of the turns that were passed to the returned function. */
+/**
+ * Profiles the main thread. At exit, writes the causes of the turns that were passed to the returned
+ * function.
+ */
 export function startProfiler(node: string, directory: string): (turn: Turn) => void {
   const turns: Turn[] = []
   const session = new Session()

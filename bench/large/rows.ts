@@ -1,4 +1,7 @@
-/** The contents of the large shop. Each row is a function of its number, so the benchmark knows what it can find. */
+/**
+ * The contents of the large shop. Each row is a function of its number, so the benchmark knows what it can
+ * find.
+ */
 
 import { hash } from 'node:crypto'
 import type { AccountRecord } from '../../node/shop/accounts/account.ts'
@@ -122,7 +125,10 @@ function creditAll(lines: OrderRecord['lines']): Credit {
 
 const toUnits = ({ quantity }: { quantity: number }, line: number) => ({ line, quantity })
 
-/** Returns an order in its final status. The orders span the year before `nowMs`, and guests placed every other one. */
+/**
+ * Returns an order in its final status. The orders span the year before `nowMs`, and guests placed every
+ * other one.
+ */
 export function createOrder(number: number, size: Size, nowMs: number): OrderRecord {
   const atMs = nowMs - Math.ceil(365 * dayMs * (1 - number / size.orders))
   const at = new Date(atMs).toISOString()
@@ -183,7 +189,10 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
   }
 }
 
-/** Returns the owner of a cart: first the guests that are due for deletion, then the accounts, then this month's guests. */
+/**
+ * Returns the owner of a cart: first the guests that are due for deletion, then the accounts, then this
+ * month's guests.
+ */
 export function toCartUser(number: number, size: Size, nowMs: number): UserId {
   if (number < size.expiredGuests) return toGuestId(number, nowMs - (40 + (number % 5)) * dayMs)
   const account = number - size.expiredGuests

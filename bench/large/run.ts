@@ -38,7 +38,10 @@ async function startCluster(cluster: Cluster, built: BuiltShop): Promise<void> {
   installShop(built, directories)
 }
 
-/** Resolves at the first SIGTERM or SIGINT. It keeps listening, because npm repeats a signal to the process group. */
+/**
+ * Resolves at the first SIGTERM or SIGINT. It keeps listening, because npm repeats a signal to the process
+ * group.
+ */
 function waitForSignal(): Promise<'interrupted'> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => resolve('interrupted'))
@@ -80,7 +83,10 @@ async function measure(run: Run, watchers: Watchers, name: string, phase: Phase)
   return result
 }
 
-/** Starts the nodes and runs the phases. A failed phase skips only those that need it, and a signal skips the rest. */
+/**
+ * Starts the nodes and runs the phases. A failed phase skips only those that need it, and a signal skips the
+ * rest.
+ */
 async function runPhases(run: Run, names: readonly string[]): Promise<PhaseResult[]> {
   const { cluster, shoppers } = run
   using elections = new Elections(cluster)
@@ -125,8 +131,8 @@ function printCauses(probes: string, results: readonly PhaseResult[]): void {
 }
 
 /**
- * Measures the Souk in `root`. It calls `publish` before the slow cleanup, also after a failed phase or a signal.
- * The caller must exit the process, because the work of such a phase may still be running.
+ * Measures the Souk in `root`. It calls `publish` before the slow cleanup, also after a failed phase or a
+ * signal. The caller must exit the process, because the work of such a phase may still be running.
  */
 export async function runLarge(
   root: string,

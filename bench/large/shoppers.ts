@@ -5,7 +5,10 @@ import { toSku, type Size } from './rows.ts'
 
 const visitIntervalMs = 200
 
-/** Shoppers who arrive at a fixed rate, however slow the shop is. Each browses and fills a cart, and every other one orders. */
+/**
+ * Shoppers who arrive at a fixed rate, however slow the shop is. Each browses and fills a cart, and every
+ * other one orders.
+ */
 export class Shoppers {
   /** A line for each request that failed. */
   readonly failures: string[] = []
@@ -26,7 +29,9 @@ export class Shoppers {
     clearInterval(this.#timer)
   }
 
-  /** Sends new visits to these nodes, as a load balancer would. Resolves when the earlier visits have ended. */
+  /**
+   * Sends new visits to these nodes, as a load balancer would. Resolves when the earlier visits have ended.
+   */
   async sendTo(urls: readonly string[]): Promise<void> {
     this.#urls = urls
     await Promise.all(this.#visits)

@@ -4,7 +4,9 @@ import { cycle } from '../shop.ts'
 /** The timeout of a request that must complete. */
 const timeoutMs = 600_000
 
-/** An administrator, who uses the nodes in turn. It streams responses, which the benchmarks' own client can't. */
+/**
+ * An administrator, who uses the nodes in turn. It streams responses, which the benchmarks' own client can't.
+ */
 export class Staff {
   /** A line for each request that failed, or that lacked what it should have found. */
   readonly failures: string[] = []

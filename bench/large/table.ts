@@ -69,8 +69,8 @@ export function renderProgress(result: PhaseResult, measured: Figures): string {
 }
 
 /**
- * Returns the Markdown tables of the phases and of the figures, the names of the figures that missed their aims, and the
- * names of the phases that failed, were interrupted or were `skipped`.
+ * Returns the Markdown tables of the phases and of the figures, the names of the figures that missed their
+ * aims, and the names of the phases that failed, were interrupted or were `skipped`.
  */
 export function renderTables(
   results: readonly PhaseResult[],

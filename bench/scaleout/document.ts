@@ -10,7 +10,10 @@ const modeledSizes = [3, 6, 12, 25, 50, 100]
 const sides = ['base', 'head'] as const
 
 const frame = { width: 680, height: 340, left: 48, right: 560, top: 56, bottom: 290 }
-/** Mid-tones on no background, because a page's theme need not be the one that an image sees in `prefers-color-scheme`. */
+/**
+ * Mid-tones on no background, because a page's theme need not be the one that an image sees in
+ * `prefers-color-scheme`.
+ */
 const colors = { text: '#737c87', base: '#c2660a', head: '#2b7de9' }
 
 const read = (sample: Sample, key: string): number => sample[key] ?? Number.NaN
@@ -94,7 +97,10 @@ function renderMeasured(samples: Pair<Sample>, names: Pair<string>): string {
   )
 }
 
-/** Returns how many operations a second saturate the primary's core, if it also takes an equal share of the rest. */
+/**
+ * Returns how many operations a second saturate the primary's core, if it also takes an equal share of the
+ * rest.
+ */
 function modelRate(sample: Sample, operation: 'visit' | 'order', size: number): number {
   const availableMs = 1_000 * (1 - read(sample, 'primaryIdlePercent') / 100)
   return availableMs / (read(sample, `${operation}SharedMs`) / size + read(sample, `${operation}FixedMs`))

@@ -111,7 +111,10 @@ export class Experiment {
     }
   }
 
-  /** Adds a node while visitors arrive. Returns the cart changes of the busiest home server against the mean, from then on. */
+  /**
+   * Adds a node while visitors arrive. Returns the cart changes of the busiest home server against the mean,
+   * from then on.
+   */
   async measureJoin(): Promise<number> {
     // Many visits, because the shares of a few would differ by chance.
     await this.visits.whileArriving(20, async () => {
@@ -124,8 +127,9 @@ export class Experiment {
   }
 
   /**
-   * Takes all shoppers and requests from the primary, so that what it still spends is what no other server can take over.
-   * Each operation runs in a burst, because a busy node batches its work and a calm one does not.
+   * Takes all shoppers and requests from the primary, so that what it still spends is what no other server
+   * can take over. Each operation runs in a burst, because a busy node batches its work and a calm one does
+   * not.
    */
   async measureBursts() {
     const { http, urls, adminHeaders: headers } = this.#cluster
@@ -144,7 +148,8 @@ export class Experiment {
       const weigh = (pick: (all: number[]) => number): number =>
         sum([...spentMs].map(([operation, all]) => (weights[operation] ?? 0) * pick(all)))
       const atPrimary = (all: number[]): number => all[place] ?? Number.NaN
-      // A negative cost means that the idle time was overestimated. It must not cancel the cost of another operation.
+      // A negative cost means that the idle time was overestimated. It must not cancel the cost of another
+      // operation.
       const fixedMs = weigh((all) => Math.max(0, atPrimary(all)))
       return { fixedMs, sharedMs: weigh(sum) - weigh(atPrimary) }
     }
@@ -152,7 +157,10 @@ export class Experiment {
     return { visit: split(operationsPerVisit), order: split({ order: 1 }), primaryIdlePercent }
   }
 
-  /** Returns, by operation, what one costs at each node. Includes the deferred work of `waitMs` after a burst of writes. */
+  /**
+   * Returns, by operation, what one costs at each node. Includes the deferred work of `waitMs` after a burst
+   * of writes.
+   */
   async #runBursts(count: number, waitMs: number): Promise<Map<string, number[]>> {
     const { visits } = this
     const visitors: (Visitor | null)[] = []

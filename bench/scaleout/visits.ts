@@ -16,7 +16,10 @@ const pauseMs = 1_000
 /** A guest, and the URL of the node that created it. */
 export type Visitor = Guest & { readonly enteredAt: string }
 
-/** Sends each request of a visit to a random node. Failed requests are counted, because a starved run has some. */
+/**
+ * Sends each request of a visit to a random node. Failed requests are counted, because a starved run has
+ * some.
+ */
 export class Visits {
   /** The nodes that get requests. */
   urls: readonly string[] = []

@@ -19,7 +19,10 @@ function findGuest(cluster: Cluster, isWanted: (home: string) => boolean): Promi
   })
 }
 
-/** Signals the primary, times an order at another home server and the read of a cart that it served, and revives it. */
+/**
+ * Signals the primary, times an order at another home server and the read of a cart that it served, and
+ * revives it.
+ */
 async function failPrimary(cluster: Cluster, signal: 'SIGKILL' | 'SIGSTOP'): Promise<[number, number]> {
   await until('the cluster is healthy', () => isHealthy(cluster))
   const primary = await cluster.primary()
@@ -39,7 +42,10 @@ async function failPrimary(cluster: Cluster, signal: 'SIGKILL' | 'SIGSTOP'): Pro
   return timesMs
 }
 
-/** The failure of a primary that is also a home server. A closed port must be noticed before any timeout expires. */
+/**
+ * The failure of a primary that is also a home server. A closed port must be noticed before any timeout
+ * expires.
+ */
 export const failover = defineScenario({
   cluster: { nodes: 3 },
   figures: {

@@ -64,7 +64,9 @@ async function fillCarts(cluster: Cluster, count: number): Promise<Guest[]> {
   return guests
 }
 
-/** Measures orders, after half as many that warm the nodes up. Returns the load, and the number of all orders. */
+/**
+ * Measures orders, after half as many that warm the nodes up. Returns the load, and the number of all orders.
+ */
 async function measureOrders(
   { scale }: Run,
   cluster: Cluster,
@@ -80,7 +82,10 @@ async function measureOrders(
   return { ...load, count: guests.length }
 }
 
-/** Opens the sale, measures it, and makes the shop plain again. @throws Unless each order took one unit and one use. */
+/**
+ * Opens the sale, measures it, and makes the shop plain again.
+ * @throws Unless each order took one unit and one use.
+ */
 async function measureSale(run: Run, cluster: Cluster): Promise<Load> {
   await administer(cluster, 'PUT', 'checkout-settings', saleSettings)
   const discount = { value: { type: 'percent', percent: '15' }, usesMax: supply }

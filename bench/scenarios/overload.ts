@@ -14,7 +14,10 @@ import { quantile } from '../statistics.ts'
 
 const overloadConnections = 1_000
 
-/** Sends searches and additions in equal numbers. Both are costly, so serving only cheap requests cannot meet the aim. */
+/**
+ * Sends searches and additions in equal numbers. Both are costly, so serving only cheap requests cannot meet
+ * the aim.
+ */
 async function offer(cluster: Cluster, guests: readonly Guest[], connections: number, durationMs: number) {
   const url = cycle(cluster.urls, 0)
   const servedMs: number[] = []

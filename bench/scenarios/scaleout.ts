@@ -29,8 +29,9 @@ async function startExperiment(cluster: Cluster, scale: Run['scale']): Promise<E
 }
 
 /**
- * Measures the flow at each larger size, at the same time as a reference cluster of the same tree. On a calm machine a request
- * costs up to twice as much as on a busy one, so sizes that are measured in turn can't be compared.
+ * Measures the flow at each larger size, at the same time as a reference cluster of the same tree. On a calm
+ * machine a request costs up to twice as much as on a busy one, so sizes that are measured in turn can't be
+ * compared.
  */
 async function measureCurve({ clusters, scale }: Run) {
   await using stack = new AsyncDisposableStack()
@@ -69,7 +70,9 @@ async function measureCurve({ clusters, scale }: Run) {
   return sides
 }
 
-/** Whether servers add up. Both trees take each step at the same time. docs/scaling.md explains the method. */
+/**
+ * Whether servers add up. Both trees take each step at the same time. docs/scaling.md explains the method.
+ */
 export const scaleout = defineScenario({
   cluster: clusterOptions,
   figures: {

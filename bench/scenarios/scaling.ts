@@ -17,7 +17,10 @@ async function measureIdle({ scale }: Run, cluster: Cluster) {
   return { cpuPercent, memoryMib: cluster.privateMib() }
 }
 
-/** What an idle node costs, and how that and the broadcast grow with the cluster. Both clusters idle at the same time. */
+/**
+ * What an idle node costs, and how that and the broadcast grow with the cluster. Both clusters idle at the
+ * same time.
+ */
 export const scaling = defineScenario({
   cluster: { nodes: 3 },
   figures: {

@@ -31,7 +31,10 @@ function generateFiles(count: number): string[] {
   )
 }
 
-/** Returns the main thread's CPU time for a search that no cache holds. The median of three drops unrelated work. */
+/**
+ * Returns the main thread's CPU time for a search that no cache holds. The median of three drops unrelated
+ * work.
+ */
 async function timeSearch(cluster: Cluster, q: string, parameters: string): Promise<number> {
   const url = cycle(cluster.urls, 0)
   const timesMs: number[] = []

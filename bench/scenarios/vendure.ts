@@ -1,4 +1,7 @@
-/** One process of Vendure, against one and three nodes of this tree. docs/measurements.md states the limits of this. */
+/**
+ * One process of Vendure, against one and three nodes of this tree. docs/measurements.md states the limits of
+ * this.
+ */
 
 import { runLoad, type Cluster } from '../cluster.ts'
 import { defineScenario, type Figure } from '../scenario.ts'

@@ -9,7 +9,10 @@ import { Storefront, createPhotos } from '../visit/storefront.ts'
 const counts = { photos: 48, warmUp: 800, rounds: 3, round: 400 }
 const visitors = 16
 const visitsPerChange = 200
-/** Long enough for the checks that follow a start, for a collection of their garbage, and for idle threads to end. */
+/**
+ * Long enough for the checks that follow a start, for a collection of their garbage, and for idle threads to
+ * end.
+ */
 const restMs = 45_000
 
 /** Restarts the nodes, so that their memory is that of serving, and not of resizing or copying photos. */
@@ -47,7 +50,10 @@ async function measureRounds({ scale }: Run, shops: readonly Storefront[]) {
   return rounds
 }
 
-/** The visit that Chromium makes: pages, suggestions, styles, scripts, photos, an addition, and sometimes an order. */
+/**
+ * The visit that Chromium makes: pages, suggestions, styles, scripts, photos, an addition, and sometimes an
+ * order.
+ */
 export const visit = defineScenario({
   cluster: { nodes: 1, disablesBudgets: true, hasSample: true },
   measuresCheckout: true,

@@ -1,6 +1,6 @@
 /**
- * Cart additions and orders. Each round begins with unmeasured requests. They warm the nodes up, and their deferred work
- * falls into the measurement as that of the measured requests falls out of it.
+ * Cart additions and orders. Each round begins with unmeasured requests. They warm the nodes up, and their
+ * deferred work falls into the measurement as that of the measured requests falls out of it.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -37,8 +37,9 @@ export const hardSearches: readonly string[] = [
 ]
 
 /**
- * Returns a function that builds the product with a number, for numbers in ascending order. It has three variants, and about
- * 100 words from the judged catalog. Invented names bring the vocabulary of 100,000 products to about 100,000 words.
+ * Returns a function that builds the product with a number, for numbers in ascending order. It has three
+ * variants, and about 100 words from the judged catalog. Invented names bring the vocabulary of 100,000
+ * products to about 100,000 words.
  */
 export function createProductGenerator(): (number: number) => Required<SampleProduct> {
   const { products } = loadRetailShop()

@@ -1,4 +1,7 @@
-/** `npm run bench:search`: compares search engines in one process, without a cluster. See docs/measurements.md. */
+/**
+ * `npm run bench:search`: compares search engines in one process, without a cluster. See
+ * docs/measurements.md.
+ */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

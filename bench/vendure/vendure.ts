@@ -1,4 +1,6 @@
-/** Installs Vendure in a temporary directory, and drives it through its Shop API. Souk does not depend on it. */
+/**
+ * Installs Vendure in a temporary directory, and drives it through its Shop API. Souk does not depend on it.
+ */
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,7 +16,10 @@ import { cycle, words } from '../shop.ts'
 
 /** The release that is measured. */
 export const vendureVersion = '3.8.2'
-/** With Souk's release of the driver, both shops have the same SQLite. The older one that TypeORM names would need a compiler. */
+/**
+ * With Souk's release of the driver, both shops have the same SQLite. The older one that TypeORM names would
+ * need a compiler.
+ */
 const manifest = {
   private: true,
   dependencies: { '@vendure/core': vendureVersion, 'better-sqlite3': '13.2.0' },

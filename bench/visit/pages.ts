@@ -1,8 +1,14 @@
-/** Reads the storefront's pages as far as a replay needs. An HTML parser would take more CPU time than the shop. */
+/**
+ * Reads the storefront's pages as far as a replay needs. An HTML parser would take more CPU time than the
+ * shop.
+ */
 
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 
-/** Returns the text of a response body. @throws For a content encoding other than Brotli and gzip. */
+/**
+ * Returns the text of a response body.
+ * @throws For a content encoding other than Brotli and gzip.
+ */
 export function decodeBody(bytes: Buffer, encoding: string | undefined): string {
   if (encoding === undefined || bytes.length === 0) return bytes.toString()
   return (encoding === 'br' ? brotliDecompressSync(bytes) : gunzipSync(bytes)).toString()

@@ -1,4 +1,7 @@
-/** Records what Chromium sends during one visit. A proxy sees the requests of the service worker too, and no cache hits. */
+/**
+ * Records what Chromium sends during one visit. A proxy sees the requests of the service worker too, and no
+ * cache hits.
+ */
 
 import { once } from 'node:events'
 import { createServer, request as forward, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -48,7 +51,10 @@ export const address = {
   postalCode: '12207',
 }
 
-/** A step ends after this long without a request. The browser checks for a new service worker a second after a page has loaded. */
+/**
+ * A step ends after this long without a request. The browser checks for a new service worker a second after a
+ * page has loaded.
+ */
 const quietMs = 1_500
 /** The replay's client sets these itself. */
 const ownHeaders = new Set(['host', 'connection', 'proxy-connection', 'content-length', 'cookie'])

@@ -108,7 +108,8 @@ export class Storefront {
     )
     const { body } = await cluster.http.expect(200, url, '/', { headers: { accept: 'text/html' } })
     const collections = [...new Set(body.match(/(?<=href=")\/collections\/[\w-]+(?=")/g))]
-    // The word with the most results fills a page, so that the recording has all photos that a search can have.
+    // The word with the most results fills a page, so that the recording has all photos that a search can
+    // have.
     const count = (word: string): number => handles.filter((handle) => handle.includes(word)).length
     const recording = await recordVisit(url, {
       collection: cycle(collections, 0),

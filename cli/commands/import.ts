@@ -7,14 +7,20 @@ import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { importFile } from '../upload.ts'
 
-/** How many changed and how many rejected lines of the import file the report lists. `--json` lists all of them. */
+/**
+ * How many changed and how many rejected lines of the import file the report lists. `--json` lists all of
+ * them.
+ */
 const linesShownMax = 50
 /** How many products the report names for each warning. */
 const productsShownMax = 10
 
 const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const
 
-/** Any extension but that of JSON Lines counts as CSV, because the node can tell by the content what else a file is. */
+/**
+ * Any extension but that of JSON Lines counts as CSV, because the node can tell by the content what else a
+ * file is.
+ */
 function detectFormat(path: string, given: keyof typeof types | null): keyof typeof types {
   if (given !== null) return given
   const extension = extname(path).toLowerCase()

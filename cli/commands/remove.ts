@@ -4,7 +4,10 @@ import { CliError } from '../errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
 import { Progress } from '../terminal.ts'
 
-/** `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other members. */
+/**
+ * `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other
+ * members.
+ */
 export const command = defineCommand({
   summary: 'remove a node from the cluster permanently',
   details:
@@ -26,8 +29,8 @@ export const command = defineCommand({
     const client = ClusterClient.fromFlags(flags)
     const member = (await client.fetchStatus()).members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
-    // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may prevent.
-    // Only that node can confirm that it has handed its carts to other members.
+    // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may
+    // prevent. Only that node can confirm that it has handed its carts to other members.
     const responds = (await fetchClusterStatus(member.url))?.node === node
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)

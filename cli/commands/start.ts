@@ -18,7 +18,8 @@ export const command = defineCommand({
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
     await runNode(checked, variables)
-    // Writes a missing compile cache now and frees its buffers. Node.js would do so at exit, which a killed node never reaches.
+    // Writes a missing compile cache now and frees its buffers. Node.js would do so at exit, which a killed
+    // node never reaches.
     flushCompileCache()
   },
 })

@@ -88,7 +88,8 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
     const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), client.tryFetchStatus()])
     view = found ?? view
     const isHealthy = ready?.ok === true && found !== null && listOngoing(found).length === 0
-    // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data back.
+    // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data
+    // back.
     if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
     return view?.condition.sentence ?? `no node responds at ${url}`
   }, timeoutMs)

@@ -30,7 +30,10 @@ export type ChangeOptions = Pick<HostCall['flags'], 'skipChecks' | 'yes'> & {
 export type AppliedChange = {
   /** The changes that take it back. */
   readonly undo: Changes
-  /** Restores the previous files, and runs the node with them. @throws CliError */
+  /**
+   * Restores the previous files, and runs the node with them.
+   * @throws CliError
+   */
   readonly goBack: () => Promise<void>
 }
 

@@ -37,7 +37,10 @@ type Plan = {
   readonly skipped: readonly string[]
 }
 
-/** Applies settings on this host only, and waits until it is healthy. @throws CliError or UsageError */
+/**
+ * Applies settings on this host only, and waits until it is healthy.
+ * @throws CliError or UsageError
+ */
 export async function reconfigure(host: Host, { flags, variables }: HostCall): Promise<Outcome> {
   await changeHost(host, toChanges(variables), flags)
   return await settle(host, flags.wait)
@@ -121,7 +124,10 @@ async function isAgreed({ url }: Host): Promise<boolean> {
   return view?.condition.troubles.some(({ kind }) => kind === 'settings-differ') !== true
 }
 
-/** Runs `souk configure`. @throws CliError or UsageError */
+/**
+ * Runs `souk configure`.
+ * @throws CliError or UsageError
+ */
 export async function configure(machine: Machine, call: ConfigureCall): Promise<CommandResult> {
   const { flags } = call
   if (flags.local && flags.sync) throw new UsageError('--local and --sync: give only one')

@@ -31,7 +31,10 @@ export type HostCall<Flags = unknown> = {
   readonly variables: Variables
 }
 
-/** The flags of a node, all optional, except those that the host commands decide. They are read from `variables`. */
+/**
+ * The flags of a node, all optional, except those that the host commands decide. They are read from
+ * `variables`.
+ */
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)
     .filter(([name]) => !['data', 'expect', 'shop', 'recovery-file', 'configure-socket'].includes(name))

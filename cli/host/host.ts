@@ -34,10 +34,16 @@ export const backupDirectory = '/var/backups/souk'
 /** The longest name of a node. */
 export const nameLengthMax = 63
 
-/** Changes to the settings, with each file's content in the place of its path. An empty value removes a setting. */
+/**
+ * Changes to the settings, with each file's content in the place of its path. An empty value removes a
+ * setting.
+ */
 export type Changes = Variables
 
-/** Returns the operator's flags as changes. The service has neither the operator's directory nor its environment. */
+/**
+ * Returns the operator's flags as changes. The service has neither the operator's directory nor its
+ * environment.
+ */
 export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv = process.env): Changes {
   const aws = variables['SOUK_BACKUP_TO']?.startsWith('s3:') === true ? environment : {}
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = aws
@@ -93,7 +99,10 @@ export class Host {
     return `\`sudo systemctl stop souk && ${move}\``
   }
 
-  /** Returns the cluster of the data directory, or null if it has none. @throws StorageError */
+  /**
+   * Returns the cluster of the data directory, or null if it has none.
+   * @throws StorageError
+   */
   readClusterId(): string | null {
     return peekClusterId(this.dataDirectory)
   }
@@ -129,8 +138,9 @@ export class Host {
   }
 
   /**
-   * Returns the flags that the node would have after the changes. New files are in a temporary directory until the
-   * result is disposed of. @throws UsageError if the node would not start.
+   * Returns the flags that the node would have after the changes. New files are in a temporary directory
+   * until the result is disposed of.
+   * @throws UsageError if the node would not start.
    */
   preview(changes: Changes): { readonly flags: NodeFlags; readonly settings: Variables } & Disposable {
     const directory = mkdtempDisposableSync(join(tmpdir(), 'souk-'))
@@ -142,7 +152,8 @@ export class Host {
       const settings = this.#withDefaults(
         parseSettings(editSettings(this.readFile(settingsFileName), staged)),
       )
-      // The checks may have yet to find the host's address, so the name that would stand in for it is arbitrary.
+      // The checks may have yet to find the host's address, so the name that would stand in for it is
+      // arbitrary.
       const flags = parseFlags([], settings, 'host')
       readReloadableConfig(flags)
       trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '') ?? '')
@@ -223,7 +234,9 @@ export class Host {
     })
   }
 
-  /** Copies a theme to /etc/souk, because the service can't read home directories. Returns the copy's path. */
+  /**
+   * Copies a theme to /etc/souk, because the service can't read home directories. Returns the copy's path.
+   */
   async #copyTheme(source: string): Promise<string> {
     const target = join(this.machine.configDirectory, 'theme')
     const list = (cwd: string): string[] =>

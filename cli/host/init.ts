@@ -201,7 +201,10 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   return await reconfigure(host, call)
 }
 
-/** Runs `souk init`. @throws CliError or UsageError */
+/**
+ * Runs `souk init`.
+ * @throws CliError or UsageError
+ */
 export async function init(machine: Machine, call: InitCall): Promise<CommandResult> {
   const host = new Host(machine)
   const outcome = await setUp(host, call)

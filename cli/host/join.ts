@@ -19,13 +19,19 @@ import type { Machine } from './machine.ts'
 import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 
-/** Returns this host's IP address in the members' network: that of the domain if they use those, or else as they see it. */
+/**
+ * Returns this host's IP address in the members' network: that of the domain if they use those, or else as
+ * they see it.
+ */
 function chooseAddress({ members, observedHost }: Enrollment, { own, others }: DomainAddresses): string {
   const model = members.map(({ p2p }) => splitHostPort(p2p).host).find((host) => others.includes(host))
   return own.find((host) => model !== undefined && isIPv6(host) === isIPv6(model)) ?? observedHost
 }
 
-/** Returns the name of the member that had this address, or else the host's name. Hosts from one image often share theirs. */
+/**
+ * Returns the name of the member that had this address, or else the host's name. Hosts from one image often
+ * share theirs.
+ */
 function chooseName({ members }: Enrollment, hostName: string, address: string): string {
   const former = members.find(({ p2p }) => p2p === address)
   if (former !== undefined) return former.node
@@ -115,7 +121,10 @@ async function setUp(host: Host, token: JoinToken, call: HostCall): Promise<Outc
   return await applySettings(host, call.flags)
 }
 
-/** Runs `souk join`. @throws CliError, UsageError or SoukError */
+/**
+ * Runs `souk join`.
+ * @throws CliError, UsageError or SoukError
+ */
 export async function join(machine: Machine, token: string, call: HostCall): Promise<CommandResult> {
   const host = new Host(machine)
   const outcome = await setUp(host, parseJoinToken(token), call)

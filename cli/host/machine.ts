@@ -39,7 +39,10 @@ export type Machine = {
   findFailure(): string | null
   /** Returns the end of the service's log. */
   readLog(): string
-  /** Restarts the node, whose settings change from `running` to `next`, when the others can spare it, like `souk restart`. */
+  /**
+   * Restarts the node, whose settings change from `running` to `next`, when the others can spare it, like
+   * `souk restart`.
+   */
   restart(running: Variables, next: Variables, isConfirmed: boolean): Promise<void>
   /** Tells the operator what is happening. */
   report(line: string): void
@@ -56,7 +59,10 @@ function run(program: string, ...args: string[]): string {
 
 const showService = (property: string): string => run('systemctl', 'show', '--value', '-p', property, 'souk')
 
-/** Prefers DNS to /etc/hosts, where a host that is named like the shop finds only itself, at a loopback address. */
+/**
+ * Prefers DNS to /etc/hosts, where a host that is named like the shop finds only itself, at a loopback
+ * address.
+ */
 async function resolve(name: string): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: 2_000, tries: 2 })
   const collect = async (...queries: Promise<string[]>[]): Promise<string[]> =>
@@ -97,7 +103,10 @@ function findFailure(): string | null {
 const toClient = (settings: Variables): ClusterClient =>
   new ClusterClient(toLocalUrl(settings), settings['SOUK_ADMIN_TOKEN_FILE'])
 
-/** Keeps other host commands out until this process ends. The lock belongs to the descriptor, so it outlives `flock`. */
+/**
+ * Keeps other host commands out until this process ends. The lock belongs to the descriptor, so it outlives
+ * `flock`.
+ */
 function lockHost(waitMs: number): void {
   const descriptor = openSync('/run/souk-host.lock', 'w', 0o600)
   const { status, error } = spawnSync('flock', ['--wait', String(waitMs / 1_000), '0'], {
@@ -112,7 +121,10 @@ function lockHost(waitMs: number): void {
     )
 }
 
-/** Returns this machine. @throws CliError unless the caller is root, systemd has the service, and no other host command runs. */
+/**
+ * Returns this machine.
+ * @throws CliError unless the caller is root, systemd has the service, and no other host command runs.
+ */
 export function openMachine({
   lockWaitMs = 0,
   report = (line: string): void => void process.stderr.write(`${line}\n`),

@@ -3,7 +3,9 @@
 import { chownSync, lchownSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Gives a directory and its content to `owner`. It follows no link in it, unlike a recursive `readdirSync`. */
+/**
+ * Gives a directory and its content to `owner`. It follows no link in it, unlike a recursive `readdirSync`.
+ */
 export function changeOwner(directory: string, owner: { readonly uid: number; readonly gid: number }): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name)

@@ -31,7 +31,9 @@ export function findDomain({ SOUK_HTTPS, SOUK_PUBLIC_URL }: Variables): string |
 /** The IP addresses of the shop's domain, IPv4 first. */
 export type DomainAddresses = { readonly own: readonly string[]; readonly others: readonly string[] }
 
-/** The checks before a host is changed. It collects all problems, so that the operator can fix them in one go. */
+/**
+ * The checks before a host is changed. It collects all problems, so that the operator can fix them in one go.
+ */
 export class Preflight {
   readonly #machine: Machine
   readonly #settings: Variables

@@ -34,7 +34,10 @@ export function isOutdated({ machine, settings }: Host, running: Variables): boo
   return names.some((name) => name !== 'SOUK_EXPECT' && running[name] !== settings[name])
 }
 
-/** Waits until the node takes orders, and by default until it has all data. @throws CliError */
+/**
+ * Waits until the node takes orders, and by default until it has all data.
+ * @throws CliError
+ */
 export async function waitUntilServing(
   host: Host,
   timeoutMs: number,
@@ -117,7 +120,10 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   }
 }
 
-/** Starts, restarts or reloads the node as its settings require. @throws CliError */
+/**
+ * Starts, restarts or reloads the node as its settings require.
+ * @throws CliError
+ */
 export async function activate(host: Host, isConfirmed: boolean): Promise<void> {
   const { machine } = host
   const running = machine.readRunningSettings()
@@ -131,13 +137,19 @@ export async function activate(host: Host, isConfirmed: boolean): Promise<void> 
   await machine.control('start')
 }
 
-/** Runs the node with its settings, and waits until it is healthy. @throws CliError */
+/**
+ * Runs the node with its settings, and waits until it is healthy.
+ * @throws CliError
+ */
 export async function applySettings(host: Host, { wait, yes }: HostCall['flags']): Promise<Outcome> {
   await activate(host, yes)
   return await settle(host, wait)
 }
 
-/** Waits like `waitUntilServing`, and then for HTTPS. Returns what needs attention. @throws CliError */
+/**
+ * Waits like `waitUntilServing`, and then for HTTPS. Returns what needs attention.
+ * @throws CliError
+ */
 export async function settle(
   host: Host,
   timeoutMs: number,

@@ -41,7 +41,10 @@ function formatLine(name: string, value: string): string {
   throw new UsageError(`${name}: a setting can't hold a line break, or both kinds of quotes`)
 }
 
-/** Returns the text with the changed variables. An empty value removes one. All other lines stay. @throws UsageError */
+/**
+ * Returns the text with the changed variables. An empty value removes one. All other lines stay.
+ * @throws UsageError
+ */
 export function editSettings(text: string | null, changes: Variables): string {
   const current = parseSettings(text)
   const changed = new Map(Object.entries(changes).filter(([name, value]) => (current[name] ?? '') !== value))

@@ -60,7 +60,10 @@ export type HttpOptions = {
   readonly timeouts?: Timeouts
   /** Overrides the clock of the timeouts for bodies and responses, in tests. */
   readonly monotonicMs?: () => number
-  /** Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not enforced. */
+  /**
+   * Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not
+   * enforced.
+   */
   readonly budgets?: Partial<Budgets>
 }
 
@@ -92,8 +95,8 @@ export type AppContext = Services & {
 }
 
 /**
- * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its data through
- * `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
+ * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its
+ * data through `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
  */
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look
@@ -130,7 +133,10 @@ export function withI18n(shop: Omit<AppContext, 'i18n'>): AppContext {
   }
 }
 
-/** Defines a feature's service, and returns its getter. The first call creates the one instance that all ports share. */
+/**
+ * Defines a feature's service, and returns its getter. The first call creates the one instance that all ports
+ * share.
+ */
 export function defineService<Service>(create: (shop: Services) => Service): (shop: Services) => Service {
   return (shop) => shop.instances.getOrInsertComputed(create, () => create(shop)) as Service
 }

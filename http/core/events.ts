@@ -12,7 +12,10 @@ type SubjectOf<Type> = Type extends `${infer Subject}.${string}` ? Subject : nev
 export type EventFormat = {
   /** The first part of their types: `order` for `order.placed`. */
   readonly subject: SubjectOf<EventType>
-  /** The schemas of the fields that `serialize` returns. They are optional, because all events share one schema. */
+  /**
+   * The schemas of the fields that `serialize` returns. They are optional, because all events share one
+   * schema.
+   */
   readonly fields: { readonly [name: string]: z.ZodOptional }
   /** `links` is null for a consumer who may not get password reset links, which grant access to accounts. */
   readonly serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null) => object

@@ -1,6 +1,9 @@
 /** The default size limit of a request body. A cart change or an order takes a few kB. */
 export const jsonSizeBytesMax = 64 * 1024
-/** The size limit of a large body from staff, such as a product. It equals the size limit of one catalog change. */
+/**
+ * The size limit of a large body from staff, such as a product. It equals the size limit of one catalog
+ * change.
+ */
 export const largeJsonSizeBytesMax = 2 * 1024 * 1024
 /** The facts of a route that takes such a body as a form. Percent-encoding can triple its size. */
 export const largeForm = { bodySizeBytesMax: 3 * largeJsonSizeBytesMax }
@@ -11,7 +14,9 @@ export const listLimitDefault = 24
 /** The length limit of a search query, in characters. */
 export const queryTextLengthMax = 200
 
-/** How long a session token is valid. A guest's session also ends when the guest expires (--guest-cart-days). */
+/**
+ * How long a session token is valid. A guest's session also ends when the guest expires (--guest-cart-days).
+ */
 export const sessionLifetimeMs = 30 * 86_400_000
 
 /** The timeouts and minimum transfer rates for slow clients. */
@@ -26,14 +31,15 @@ export const defaultTimeouts = {
   /** The timeout for receiving a whole upload. It allows the largest import file at 2.4 Mbit/s. */
   importMs: 3_600_000,
   /**
-   * How long a client may go without reading a response before it is disconnected. The time to send the pending bytes at
-   * `responseBytesPerSecondMin` is added, because Node.js reports progress only when a whole write completes.
+   * How long a client may go without reading a response before it is disconnected. The time to send the
+   * pending bytes at `responseBytesPerSecondMin` is added, because Node.js reports progress only when a whole
+   * write completes.
    */
   responseMs: 30_000,
   responseBytesPerSecondMin: 10_000,
   /**
-   * How long a connection stays open after its request was rejected before the body had arrived. Closing at once would send
-   * a TCP reset, and the client could lose the error response.
+   * How long a connection stays open after its request was rejected before the body had arrived. Closing at
+   * once would send a TCP reset, and the client could lose the error response.
    */
   lingerMs: 500,
   /** How often the timeouts are checked. */

@@ -28,8 +28,8 @@ function toZip64End(end: Buffer, entries: number): Buffer {
 }
 
 /**
- * Streams an uncompressed ZIP archive, and asks for each entry only when the one before it has been read. If `entries` throws,
- * so does the stream, before the directory that makes an archive readable.
+ * Streams an uncompressed ZIP archive, and asks for each entry only when the one before it has been read. If
+ * `entries` throws, so does the stream, before the directory that makes an archive readable.
  */
 export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerator<Uint8Array> {
   const { makeZip } = await import('client-zip')
@@ -53,7 +53,8 @@ export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerat
     yield chunk
     await nextTurn()
   }
-  // client-zip turns to ZIP64 for the size of an archive, but not for its number of entries: findings/client-zip-many-entries.sh.
+  // client-zip turns to ZIP64 for the size of an archive, but not for its number of entries:
+  // findings/client-zip-many-entries.sh.
   if (count >= classicEntriesMax && pieces.at(-2)!.length !== zip64EndLength)
     pieces.splice(-1, 0, toZip64End(Buffer.from(pieces.at(-1)!), count))
   yield Buffer.concat(pieces)

@@ -27,7 +27,8 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
 /**
  * Combines modules into an application.
  *
- * @throws InvariantError if a module precedes one that it needs, a name is used twice, or `createLayout` throws.
+ * @throws InvariantError if a module precedes one that it needs, a name is used twice, or `createLayout`
+ * throws.
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules

@@ -1,8 +1,14 @@
 import type { CatalogVersion } from '../util/ids.ts'
 
-/** What the core needs from the module that replicates the catalog, the versioned rows that the primary broadcasts. */
+/**
+ * What the core needs from the module that replicates the catalog, the versioned rows that the primary
+ * broadcasts.
+ */
 type Hooks = {
-  /** Resolves with whether this node reaches `version` in time. @throws SoukError if the version is too far ahead. */
+  /**
+   * Resolves with whether this node reaches `version` in time.
+   * @throws SoukError if the version is too far ahead.
+   */
   waitForVersion(version: CatalogVersion): Promise<boolean>
   /** Returns why this node's catalog is known to be wrong, or null. */
   problem(): string | null

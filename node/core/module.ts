@@ -25,12 +25,14 @@ type Intersection<Union> = (Union extends unknown ? (each: Union) => void : neve
   ? All
   : never
 
-/** A function type with the bivariant parameters of a method, so that every module is assignable to `Module`. */
+/**
+ * A function type with the bivariant parameters of a method, so that every module is assignable to `Module`.
+ */
 type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call']
 
 /**
- * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has them. A graceful
- * shutdown first awaits `flushBeforeStop`, which must resolve within seconds.
+ * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has
+ * them. A graceful shutdown first awaits `flushBeforeStop`, which must resolve within seconds.
  */
 export type Services = { readonly [name: string]: object }
 
@@ -43,13 +45,18 @@ export type StoredEvent = {
   readonly type: string
   /** The id of what the event is about. */
   readonly subject: string
-  /** Which version of the subject the event is about, as its module counts them. 0 if only the current one matters. */
+  /**
+   * Which version of the subject the event is about, as its module counts them. 0 if only the current one
+   * matters.
+   */
   readonly subjectVersion: number
 }
 
 /** The events of a module. */
 export type Events<Rows = unknown, Type extends string = string, Payload = z.ZodRawShape> = {
-  /** Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them. */
+  /**
+   * Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them.
+   */
   readonly types: readonly Type[]
   /** The schemas of the fields that `load` adds to an event. */
   readonly payload: Payload
@@ -60,7 +67,9 @@ export type Events<Rows = unknown, Type extends string = string, Payload = z.Zod
   >
 }
 
-/** The types of a module's rows, services, ports and events, from which the type of the whole node is built. */
+/**
+ * The types of a module's rows, services, ports and events, from which the type of the whole node is built.
+ */
 type ModuleTypes = Readonly<
   Record<'rows' | 'localRows' | 'services' | 'ports' | 'eventTypes' | 'eventFields', unknown>
 >
@@ -82,27 +91,45 @@ type ModuleDefinition<
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
   readonly needs?: Needs
-  /** The commands that change the module's rows. Each may use only the rows of the core, of `needs` and of this module. */
+  /**
+   * The commands that change the module's rows. Each may use only the rows of the core, of `needs` and of
+   * this module.
+   */
   readonly commands?: readonly AnyCommand[]
   /** Sees the commands of all modules. See `Observer`. */
   observe?(
     rows: Core<Combined<Needs, 'rows'> & Rows>['stores']['shop'],
     command: Command,
   ): ReturnType<Observer>
-  /** The counters that the module increments with `core.metrics.add`. It reports gauges with `core.metrics.collect`. */
+  /**
+   * The counters that the module increments with `core.metrics.add`. It reports gauges with
+   * `core.metrics.collect`.
+   */
   readonly counters?: CounterHelp
   /** The RPCs that the module handles. A node does not start unless each has a handler. */
   readonly rpcs?: readonly Rpc[]
   /** The gossip topics that the module subscribes to. */
   readonly topics?: readonly Topic[]
-  /** The fields that the module adds to messages of the core. It supplies their values with `core.fields.provide`. */
+  /**
+   * The fields that the module adds to messages of the core. It supplies their values with
+   * `core.fields.provide`.
+   */
   readonly fields?: readonly Fields[]
-  /** The change streams that carry the module's state to non-voters. `create` connects each with `core.changes`. */
+  /**
+   * The change streams that carry the module's state to non-voters. `create` connects each with
+   * `core.changes`.
+   */
   readonly changes?: readonly Changes[]
-  /** The events that the module's commands append. The core only collects them, for the module that serves them. */
+  /**
+   * The events that the module's commands append. The core only collects them, for the module that serves
+   * them.
+   */
   readonly events?: Events<CoreRows & Combined<Needs, 'rows'> & Rows, EventType, Payload>
 
-  /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
+  /**
+   * Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in
+   * `apply`.
+   */
   rows?(
     database: Database,
     rows: CoreRows & { readonly application: Application } & Combined<Needs, 'rows'>,
@@ -110,17 +137,26 @@ type ModuleDefinition<
   /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
   localRows?(database: Database): LocalRows
   /**
-   * Returns the module's part of the state digest that voters compare, as a small JSON value. It must return `undefined` while
-   * the module has no rows, so that voters without the module agree during an upgrade. Null if the scrubber suffices.
+   * Returns the module's part of the state digest that voters compare, as a small JSON value. It must return
+   * `undefined` while the module has no rows, so that voters without the module agree during an upgrade. Null
+   * if the scrubber suffices.
    */
   readonly digest: Method<[rows: CoreRows & Combined<Needs, 'rows'> & Rows], unknown> | null
-  /** Returns the log index of the latest erasure of personal data. The log is compacted through it promptly. */
+  /**
+   * Returns the log index of the latest erasure of personal data. The log is compacted through it promptly.
+   */
   erasedIndex?(rows: Rows): LogIndex
-  /** Deletes an erased user's rows from `shop.db`. It runs within the erasing command, so it must be deterministic and bounded. */
+  /**
+   * Deletes an erased user's rows from `shop.db`. It runs within the erasing command, so it must be
+   * deterministic and bounded.
+   */
   eraseUser?(rows: Rows, user: UserId): void
   /** Deletes an erased user's rows from `local.db`, on every node. */
   eraseLocalUser?(rows: LocalRows, user: UserId): void
-  /** Deletes what `local.db` records about other members. It runs when `souk recover` starts a new cluster without them. */
+  /**
+   * Deletes what `local.db` records about other members. It runs when `souk recover` starts a new cluster
+   * without them.
+   */
   forgetMembers?(rows: LocalRows): void
 
   /**
@@ -156,7 +192,10 @@ type Checked<Commands, Rows, Types extends ModuleTypes> = [Commands] extends [
   ? Module<Types>
   : 'error: a command uses rows that its module neither has nor needs'
 
-/** Defines a feature: its tables, commands, RPCs and services. The core derives everything else from the list of modules. */
+/**
+ * Defines a feature: its tables, commands, RPCs and services. The core derives everything else from the list
+ * of modules.
+ */
 export function defineModule<
   const Needs extends readonly Module[] = [],
   Rows = object,

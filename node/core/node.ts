@@ -26,7 +26,10 @@ const lingerMs = 200
 
 type BackgroundService = { start?(): void; flushBeforeStop?(): Promise<void>; stop?(): void }
 
-/** A node without its HTTP server. The simulator runs it with a fake network, a virtual clock and in-memory SQLite. */
+/**
+ * A node without its HTTP server. The simulator runs it with a fake network, a virtual clock and in-memory
+ * SQLite.
+ */
 export class ClusterNode<Modules extends readonly Module[]> {
   readonly #options: CoreOptions
   readonly #protocol: Protocol
@@ -82,7 +85,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
   /** Bootstraps, joins or resumes. Resolves once the node listens; it becomes a member and ready later. */
   async start(): Promise<void> {
     this.#setHello()
-    // A killed process may have left writes in the page cache. Fsync them before this process acknowledges them.
+    // A killed process may have left writes in the page cache. Fsync them before this process acknowledges
+    // them.
     await this.#options.stores.local.flushed()
     if (this.#clock.isStopped) return
     await this.#options.transport.start(this.#transportHandlers())
@@ -115,7 +119,10 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#retireStaleData(reason, null)
   }
 
-  /** Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it exits. */
+  /**
+   * Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it
+   * exits.
+   */
   #retireStaleData(reason: string, fencing: FencingRecord | null): void {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
@@ -137,7 +144,10 @@ export class ClusterNode<Modules extends readonly Module[]> {
     await this.#options.transport.stop()
   }
 
-  /** Begins a graceful shutdown: fails `/readyz`, transfers the primary role, and starts moving users to other members. */
+  /**
+   * Begins a graceful shutdown: fails `/readyz`, transfers the primary role, and starts moving users to other
+   * members.
+   */
   async drain(): Promise<void> {
     this.parts.draining.beforeStop()
     await this.transferPrimary()
@@ -149,15 +159,16 @@ export class ClusterNode<Modules extends readonly Module[]> {
     if (!raftDriver.isPrimary() || raftDriver.config.voters.length < 2) return
     const timeout = pause(clock, transferTimeoutMs).then(() => false)
     const isTransferred = await Promise.race([raftDriver.transfer(null), timeout])
-    // Warn only if another voter is alive. When the whole cluster shuts down, the last voter has no successor.
+    // Warn only if another voter is alive. When the whole cluster shuts down, the last voter has no
+    // successor.
     const others = raftDriver.config.voters.filter((voter) => voter !== selfId)
     if (!isTransferred && others.some((voter) => failureDetector.alive(voter)))
       this.#options.logger.warn({}, 'the primary transfer timed out; the voters will hold an election')
   }
 
   /**
-   * Stops the node immediately after a storage failure, without writing, and notifies the other members. The process keeps
-   * running, because its open files may be the last copy of the databases.
+   * Stops the node immediately after a storage failure, without writing, and notifies the other members. The
+   * process keeps running, because its open files may be the last copy of the databases.
    */
   fence(): void {
     if (this.#clock.isStopped) return
@@ -198,7 +209,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
     return {
       protocol: this.#protocol,
       peerConnected: (peer) => {
-        // Ignore new connections once stopped, or the peer would record this run of the node (its incarnation) as valid.
+        // Ignore new connections once stopped, or the peer would record this run of the node (its
+        // incarnation) as valid.
         if (this.#clock.isStopped) return
         this.#incarnations.connected(peer)
         raftDriver.input({ kind: 'peer-connected', member: peer.id })
@@ -221,7 +233,10 @@ export class ClusterNode<Modules extends readonly Module[]> {
     }
   }
 
-  /** Throws a SoukError if the peer must be rejected. The transport itself checks the cluster secret and the cluster id. */
+  /**
+   * Throws a SoukError if the peer must be rejected. The transport itself checks the cluster secret and the
+   * cluster id.
+   */
   #admit(peer: PeerInfo): void {
     this.parts.discovery.onHandshake()
     if (peer.hello.fencing !== undefined) this.parts.fence.observe(peer.hello.fencing)
@@ -242,7 +257,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
     try {
       return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {
-      // After a storage failure, never respond. As after a crash, the peer retries elsewhere when the connection closes.
+      // After a storage failure, never respond. As after a crash, the peer retries elsewhere when the
+      // connection closes.
       if (this.#isFenced) return await new Promise<never>(() => undefined)
       if (!isSoukError(error))
         this.#options.logger.error({ from, kind, error }, 'a request from a peer failed')

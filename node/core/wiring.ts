@@ -1,4 +1,6 @@
-/** Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction. */
+/**
+ * Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction.
+ */
 
 import type { Environment } from '../util/environment.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
@@ -50,7 +52,10 @@ type Options = CoreOptions &
     readonly fatal: (error: unknown) => void
   }
 
-/** The services of the core, as a module gets them. `Rows` and `LocalRows` are the tables that the module can see. */
+/**
+ * The services of the core, as a module gets them. `Rows` and `LocalRows` are the tables that the module can
+ * see.
+ */
 export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCore>['core'] & {
   readonly stores: Stores<Rows, LocalRows>
   readonly shop: Rows
@@ -62,7 +67,10 @@ function wireLog(options: Options) {
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log, local, starts: log.incarnation().starts })
-  /** Each returns the index after which it still needs the log, or null. Compaction waits for them, within its limits. */
+  /**
+   * Each returns the index after which it still needs the log, or null. Compaction waits for them, within its
+   * limits.
+   */
   const logReaders = new Set([() => snapshotStore.pinnedIndex()])
   const oldestRead = () => {
     let oldest = Infinity

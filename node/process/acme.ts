@@ -34,7 +34,10 @@ function generateKey() {
   return { key: privateKey.export({ type: 'pkcs8', format: 'pem' }), thumbprint }
 }
 
-/** Parses Retry-After, in seconds or as a date (RFC 9110, section 10.2.3). Returns 0 if it is absent or invalid. */
+/**
+ * Parses Retry-After, in seconds or as a date (RFC 9110, section 10.2.3). Returns 0 if it is absent or
+ * invalid.
+ */
 function parseRetryAfterMs(text: string): number {
   const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now()
   return delayMs > 0 ? Math.min(delayMs, Number.MAX_SAFE_INTEGER) : 0
@@ -81,7 +84,10 @@ class OrderRun {
     return { error: describeError(error), kind: this.#kind, retryAfterMs: isError ? retryAfterMs : 0 }
   }
 
-  /** Returns the library's transport. Its default has no time limit, and sleeps for as long as Retry-After says. */
+  /**
+   * Returns the library's transport. Its default has no time limit, and sleeps for as long as Retry-After
+   * says.
+   */
   #createAdapter(signal: AbortSignal): NonNullable<typeof axios.defaults.adapter> {
     return async (config) => {
       const { url = '', method = 'get', data: body = null } = config
@@ -145,7 +151,9 @@ class OrderRun {
   }
 }
 
-/** Returns an ACME client. A process may run one order at a time, because the library's transport is global. */
+/**
+ * Returns an ACME client. A process may run one order at a time, because the library's transport is global.
+ */
 export function createAcmeClient(options: Omit<AcmeOptions, 'name'>): AcmeClient {
   return {
     directoryUrl: options.directoryUrl,

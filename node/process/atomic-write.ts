@@ -4,8 +4,8 @@ import { ownerOnly } from '../core/sqlite/open.ts'
 import { removeInSteps } from '../core/state/large-files.ts'
 
 /**
- * Writes a file atomically: fills and fsyncs `part`, renames it to `path`, and fsyncs the directory. On failure it removes
- * `part` and rethrows.
+ * Writes a file atomically: fills and fsyncs `part`, renames it to `path`, and fsyncs the directory. On
+ * failure it removes `part` and rethrows.
  */
 export async function writeAtomically<T>(
   path: string,

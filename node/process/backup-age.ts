@@ -16,7 +16,10 @@ export type BackupDate =
   | { readonly kind: 'file' | 'directory'; readonly atMs: number }
   | { readonly kind: 'bucket'; readonly atMs: number; readonly location: string }
 
-/** Returns the date of a backup that can be restored. @throws As `souk restore` does. */
+/**
+ * Returns the date of a backup that can be restored.
+ * @throws As `souk restore` does.
+ */
 export async function readBackupDate(
   source: string,
   flags: S3Flags & { readonly cluster: string | null },

@@ -17,7 +17,10 @@ import { FileProcess } from './file-process.ts'
 
 /** The longest wait for one file operation. Deleting a large backup can take many seconds. */
 const defaultTimeoutMs = 60_000
-/** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
+/**
+ * Pieces of a backup are collected to this size, because each write opens the file, which is slow on a
+ * network mount.
+ */
 const writeSizeBytesMin = 1024 * 1024
 /** Hashing a piece of this size takes about 5 ms. */
 const readSizeBytes = 1024 * 1024
@@ -29,7 +32,10 @@ const filePattern = new RegExp(
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
-/** A backup's file. Its `sequence` is above that of all files before it, so a wrong clock can't change their order. */
+/**
+ * A backup's file. Its `sequence` is above that of all files before it, so a wrong clock can't change their
+ * order.
+ */
 type BackupFile = {
   readonly name: string
   readonly sequence: number
@@ -103,9 +109,10 @@ export function findNewestBackupAtMs(directory: string): number {
 }
 
 /**
- * The `--backup-to` directory, which nodes may share. It holds scheduled backups, lists of erased accounts, and beacons
- * (heartbeat files by which clusters restored from the same data detect each other). Only a child process touches it, so
- * every method fails after a timeout if the directory stops responding, and nothing else in the node notices.
+ * The `--backup-to` directory, which nodes may share. It holds scheduled backups, lists of erased accounts,
+ * and beacons (heartbeat files by which clusters restored from the same data detect each other). Only a child
+ * process touches it, so every method fails after a timeout if the directory stops responding, and nothing
+ * else in the node notices.
  */
 export class BackupDirectory implements BackupStorage {
   readonly #path: string
@@ -208,7 +215,8 @@ export class BackupDirectory implements BackupStorage {
         const text = await this.#files.run('readFile', join(this.#path, name), 'utf8')
         beacons.push(beaconSchema.parse(JSON.parse(text)))
       } catch {
-        // Skip an unreadable beacon file. Another node is probably writing it, and the next poll reads it again.
+        // Skip an unreadable beacon file. Another node is probably writing it, and the next poll reads it
+        // again.
       }
     }
     return beacons
@@ -247,7 +255,10 @@ export function listBeaconClusters(directory: string, origin: ClusterId): Cluste
   )
 }
 
-/** Returns the ids of erased users and orders recorded in a backup directory. Skips lines truncated by a crash. */
+/**
+ * Returns the ids of erased users and orders recorded in a backup directory. Skips lines truncated by a
+ * crash.
+ */
 export function readErasedIds(directory: string): (UserId | OrderId)[] {
   const files = readdirSync(directory).filter((name) => erasedPattern.test(name))
   const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))

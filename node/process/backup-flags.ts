@@ -89,7 +89,9 @@ export const backupFlags = {
 
 const timeHelp = 'a time with its zone, such as 2027-01-31T14:05:00Z or 2027-01-31T15:05+01:00'
 
-/** Parses an instant into milliseconds. It must name its zone, because the server's may not be the operator's. */
+/**
+ * Parses an instant into milliseconds. It must name its zone, because the server's may not be the operator's.
+ */
 const instant = z
   .string()
   .transform((text) =>
@@ -116,7 +118,10 @@ export const restoreFlags = {
   copy: { help: 'make it a copy, which sends nothing and writes no backups', typed: true },
 } as const satisfies FlagTable
 
-/** Returns whether a restore creates a copy. @throws UsageError unless the operator has chosen. */
+/**
+ * Returns whether a restore creates a copy.
+ * @throws UsageError unless the operator has chosen.
+ */
 export function chooseCopy({
   takeOver,
   copy,
@@ -132,7 +137,10 @@ export function chooseCopy({
 /** A parsed `s3://` URL. `prefix` is empty, or ends with a slash. */
 export type BucketAddress = { readonly url: string; readonly name: string; readonly prefix: string }
 
-/** Parses `s3://BUCKET/PREFIX`. Returns null for a path. @throws UsageError, which does not repeat the text: it may hold a key. */
+/**
+ * Parses `s3://BUCKET/PREFIX`. Returns null for a path.
+ * @throws UsageError, which does not repeat the text: it may hold a key.
+ */
 export function parseBucketUrl(text: string): BucketAddress | null {
   if (!/^(s3:|[a-z][a-z0-9+]*:\/\/)/i.test(text)) return null
   const [, name, path = ''] = /^s3:\/\/(\w[\w.-]{1,254})((?:\/[\w-][\w.-]*)*)\/?$/.exec(text) ?? []
@@ -144,7 +152,10 @@ export function parseBucketUrl(text: string): BucketAddress | null {
   return { url: `s3://${name}${path}`, name, prefix: `${path}/`.slice(1) }
 }
 
-/** Returns where and how often this node backs up, or null if it does not. @throws UsageError */
+/**
+ * Returns where and how often this node backs up, or null if it does not.
+ * @throws UsageError
+ */
 export function checkBackupFlags(flags: FlagValues<typeof backupFlags>) {
   const { backupTo, backupEvery, backupKeep, backupKeepDays } = flags
   if (backupTo !== null)

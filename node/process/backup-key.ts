@@ -28,7 +28,10 @@ export async function createBackupKey(): Promise<string> {
   return `${await generateX25519Identity()}\n`
 }
 
-/** Reads `--backup-key-file`, or returns null without one. @throws UsageError */
+/**
+ * Reads `--backup-key-file`, or returns null without one.
+ * @throws UsageError
+ */
 export function readBackupKey(path: string | null): BackupKey | null {
   if (path === null) return null
   try {
@@ -53,7 +56,10 @@ export class BackupKey {
   readonly id: string
   readonly #thread: Thread<AgeRequest>
 
-  /** Parses a file of `age-keygen`, or a recovery file. @throws UsageError, which does not repeat the text */
+  /**
+   * Parses a file of `age-keygen`, or a recovery file.
+   * @throws UsageError, which does not repeat the text
+   */
   constructor(text: string) {
     const [identity, ...others] = text.replaceAll('\r', '').match(identityPattern) ?? []
     if (identity === undefined || others.length > 0)
@@ -63,7 +69,10 @@ export class BackupKey {
     this.#thread = new Thread(new URL('./age-thread.ts', import.meta.url), { workerData: identity, idleMs })
   }
 
-  /** Yields the age file of the pieces. @throws What `pieces` throws, or `storage-failed` */
+  /**
+   * Yields the age file of the pieces.
+   * @throws What `pieces` throws, or `storage-failed`
+   */
   encrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
     return this.#transform('encrypt', pieces)
   }

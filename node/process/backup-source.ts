@@ -29,7 +29,10 @@ type BucketSource = {
 /** A file or a directory. */
 type PathSource = { readonly kind: 'path'; readonly path: string; readonly key: BackupKey | null }
 
-/** Opens a backup. The settings of a recovery file apply where no flag is given. @throws UsageError */
+/**
+ * Opens a backup. The settings of a recovery file apply where no flag is given.
+ * @throws UsageError
+ */
 export function openSource(source: string, flags: S3Flags): BucketSource | PathSource {
   const isRecovery = isRecoveryFile(source)
   const settings = isRecovery ? readRecoveryFile(source) : {}

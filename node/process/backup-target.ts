@@ -21,7 +21,10 @@ import type { NodeFlags } from './flags.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { readS3Credentials } from './s3-credentials.ts'
 
-/** The backup ports of a node. `reload` reads the credentials again, and throws UsageError if they are invalid. */
+/**
+ * The backup ports of a node. `reload` reads the credentials again, and throws UsageError if they are
+ * invalid.
+ */
 export type BackupTarget = { readonly ports: BackupPorts; readonly reload?: () => void }
 
 /** Returns a node's directory or bucket, without touching it. */
@@ -55,7 +58,10 @@ export async function compareWithBackup(
   return { reachIndex, clusters, lacks, catchUp: async () => null }
 }
 
-/** Returns the bucket of `--backup-to`. @throws UsageError if it names none. */
+/**
+ * Returns the bucket of `--backup-to`.
+ * @throws UsageError if it names none.
+ */
 export function openBucket(flags: BackupSource): Bucket {
   const source = flags.backupTo === null ? null : openSource(flags.backupTo, flags)
   if (source?.kind !== 'bucket') throw new UsageError('--backup-to names no bucket')

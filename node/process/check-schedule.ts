@@ -1,4 +1,7 @@
-/** When the integrity check runs. It reads every page, which takes minutes in a large shop, so a restart must not repeat it. */
+/**
+ * When the integrity check runs. It reads every page, which takes minutes in a large shop, so a restart must
+ * not repeat it.
+ */
 
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +26,10 @@ export type FinishedCheck = {
   readonly isClean: boolean
 }
 
-/** Computes the pauses before integrity checks, and remembers the last clean check of large databases in `checked.json`. */
+/**
+ * Computes the pauses before integrity checks, and remembers the last clean check of large databases in
+ * `checked.json`.
+ */
 export class CheckSchedule {
   readonly #clock: Pick<Clock, 'wallMs'>
   readonly #path: string
@@ -33,7 +39,10 @@ export class CheckSchedule {
     this.#path = join(directory, 'checked.json')
   }
 
-  /** Returns the pause after a start: what remains of the previous run's, unless its record is unreadable or from the future. */
+  /**
+   * Returns the pause after a start: what remains of the previous run's, unless its record is unreadable or
+   * from the future.
+   */
   async readFirstPauseMs(): Promise<number> {
     try {
       const { endedAtMs, pauseMs } = recordSchema.parse(JSON.parse(await readFile(this.#path, 'utf8')))
@@ -44,7 +53,10 @@ export class CheckSchedule {
     }
   }
 
-  /** Records a check, and returns the pause before the next. A record that can't be written only costs an early check. */
+  /**
+   * Records a check, and returns the pause before the next. A record that can't be written only costs an
+   * early check.
+   */
   async record({ durationMs, sizeBytes, isClean }: FinishedCheck): Promise<number> {
     const pauseMs = Math.max(intervalMs, pauseFactor * durationMs)
     const text = JSON.stringify({ endedAtMs: this.#clock.wallMs(), pauseMs })

@@ -10,7 +10,10 @@ export class UsageError extends Error {
 
 type Flag = {
   readonly help: string
-  /** Help placeholder for the value, absent for a boolean. `csv|jsonl` limits the choices; `URL[,…]` allows several. */
+  /**
+   * Help placeholder for the value, absent for a boolean. `csv|jsonl` limits the choices; `URL[,…]` allows
+   * several.
+   */
   readonly value?: string
   readonly schema?: z.ZodType
   readonly fallback?: string
@@ -40,7 +43,9 @@ export type FlagValues<Table extends FlagTable> = {
 
 type CommandLine<Table extends FlagTable> = {
   readonly flags: Table
-  /** Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` restricts the choices. */
+  /**
+   * Positional arguments: `NODE` is required, `[NODE]` is optional, and `debug|info` restricts the choices.
+   */
   readonly operands: readonly string[]
 }
 type Environment = { readonly [name: string]: string | undefined }
@@ -58,7 +63,10 @@ export function toCamelCase(flag: string): string {
   return flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
 }
 
-/** `SOUK_*` variables that are not flags: used by examples and tests, or set by Kubernetes for a `souk…` service. */
+/**
+ * `SOUK_*` variables that are not flags: used by examples and tests, or set by Kubernetes for a `souk…`
+ * service.
+ */
 const foreignVariable =
   /^SOUK_(KEY_FILE|TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
 
@@ -78,7 +86,10 @@ export function parseChoices(value: string): readonly string[] | null {
   return words.length > 1 ? words : null
 }
 
-/** Parses and validates flags and operands. Arguments take precedence over environment variables. @throws UsageError */
+/**
+ * Parses and validates flags and operands. Arguments take precedence over environment variables.
+ * @throws UsageError
+ */
 export function parseCommandLine<Table extends FlagTable>(
   { flags, operands }: CommandLine<Table>,
   args: readonly string[],
@@ -97,7 +108,10 @@ export function parseCommandLine<Table extends FlagTable>(
   return { flags: Object.fromEntries(read) as FlagValues<Table>, operands: positionals }
 }
 
-/** Returns the flags that the arguments or the environment set, without defaults and `typed` flags. @throws UsageError */
+/**
+ * Returns the flags that the arguments or the environment set, without defaults and `typed` flags.
+ * @throws UsageError
+ */
 export function toVariables(flags: FlagTable, args: readonly string[], environment: Environment): Variables {
   const { values } = splitCommandLine<FlagTable>(flags, args)
   const given = Object.entries(flags).flatMap(([name, { typed }]) => {

@@ -36,7 +36,10 @@ function parseRetryAfterMs(value = ''): number {
   return delayMs > 0 ? delayMs : 0
 }
 
-/** Where the policy forbids plain HTTP, requests the same URL by HTTPS, as browsers do for the images of a secure page. */
+/**
+ * Where the policy forbids plain HTTP, requests the same URL by HTTPS, as browsers do for the images of a
+ * secure page.
+ */
 async function get(send: Send, url: URL, signal: AbortSignal): Promise<IncomingMessage> {
   try {
     return await send(url, { method: 'GET', headers, signal })

@@ -1,4 +1,7 @@
-/** Join tokens, and both sides of the exchange in which a new host gets the cluster's settings. See node/ops/join-tokens. */
+/**
+ * Join tokens, and both sides of the exchange in which a new host gets the cluster's settings. See
+ * node/ops/join-tokens.
+ */
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -18,7 +21,10 @@ import type { Keyring } from './keyring.ts'
 const secretLength = 22
 const connectTimeoutMs = 2_500
 
-/** A join token. `cluster` is a prefix of the cluster's id, and `addresses` are the p2p addresses of some members. */
+/**
+ * A join token. `cluster` is a prefix of the cluster's id, and `addresses` are the p2p addresses of some
+ * members.
+ */
 export type JoinToken = {
   readonly id: string
   readonly secret: string
@@ -40,7 +46,10 @@ export function formatJoinToken(
   return [id, cluster.slice(0, 8), encoded, deriveSecrets(keyring, id)[0]].join('.')
 }
 
-/** Parses the result of `formatJoinToken`. @throws UsageError, which does not quote the token. */
+/**
+ * Parses the result of `formatJoinToken`.
+ * @throws UsageError, which does not quote the token.
+ */
 export function parseJoinToken(text: string): JoinToken {
   const [, id = '', cluster = '', encoded = '', secret = ''] =
     /^([0-9a-f]{12})\.([0-9a-f]{8})\.([\w-]+)\.([\w-]+)$/.exec(text.trim()) ?? []
@@ -123,7 +132,10 @@ async function enroll(
   return enrollmentSchema.parse({ ...api().cluster.view(), wallMs: Date.now(), observedHost, settings })
 }
 
-/** Creates the member's side. A request without a token's secret costs two HMACs for each key, and learns nothing. */
+/**
+ * Creates the member's side. A request without a token's secret costs two HMACs for each key, and learns
+ * nothing.
+ */
 export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
   return async (text, { binding, host }) => {
     const { id, proof: given, probes } = requestSchema.parse(JSON.parse(text))
@@ -142,7 +154,10 @@ export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
   }
 }
 
-/** The new host's side. Each method tries the token's addresses in turn, and throws `conflict` with all their reasons. */
+/**
+ * The new host's side. Each method tries the token's addresses in turn, and throws `conflict` with all their
+ * reasons.
+ */
 export class EnrollmentClient {
   readonly #token: JoinToken
   readonly #send: typeof requestEnrollment

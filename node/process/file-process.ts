@@ -1,11 +1,15 @@
 /**
- * File operations in a child process, for a file system that may stop responding, such as a network mount. A system call
- * that hangs can't be canceled. In the node's process it would take one of libuv's threads, and keep the process from exiting.
+ * File operations in a child process, for a file system that may stop responding, such as a network mount. A
+ * system call that hangs can't be canceled. In the node's process it would take one of libuv's threads, and
+ * keep the process from exiting.
  */
 
 import { spawn, type ChildProcess } from 'node:child_process'
 
-/** The child's program: `node:fs/promises` over IPC. It kills itself when the node ends, because exiting waits for hung calls. */
+/**
+ * The child's program: `node:fs/promises` over IPC. It kills itself when the node ends, because exiting waits
+ * for hung calls.
+ */
 const script = `
   const fs = require('node:fs/promises')
   const fsync = async (path) => {
@@ -44,7 +48,10 @@ type Operations = {
 
 type Response = { readonly id: number; readonly value?: unknown; readonly error?: Error }
 
-/** Runs file operations in a child process, which it starts on demand and kills if an operation takes too long. */
+/**
+ * Runs file operations in a child process, which it starts on demand and kills if an operation takes too
+ * long.
+ */
 export class FileProcess {
   readonly #timeoutMs: number
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>()
@@ -55,7 +62,10 @@ export class FileProcess {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Runs one operation. @throws The system's error with its `code`, or an error without one if the file system hangs. */
+  /**
+   * Runs one operation.
+   * @throws The system's error with its `code`, or an error without one if the file system hangs.
+   */
   async run<Method extends keyof Operations>(
     method: Method,
     ...args: Parameters<Operations[Method]>

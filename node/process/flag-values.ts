@@ -48,7 +48,10 @@ export const wholeNumber = (min: number, max: number) =>
     .transform(Number)
     .refine((value) => value >= min && value <= max, `a whole number from ${min} to ${max}`)
 
-/** Encodes an internationalized domain or path. Stripe refuses any other URL, and an HTTP header can't hold one. */
+/**
+ * Encodes an internationalized domain or path. Stripe refuses any other URL, and an HTTP header can't hold
+ * one.
+ */
 function toAsciiUrl(text: string): string {
   return /^[!-~]*$/.test(text) ? text : (URL.parse(text)?.href ?? text)
 }
@@ -62,7 +65,10 @@ export const url = z
 
 const commaSeparated = z.string().transform((text) => text.split(',').map((part) => part.trim()))
 
-/** A comma-separated list of origins, normalized as browsers do: `https://Shop.example:443/` → `https://shop.example`. */
+/**
+ * A comma-separated list of origins, normalized as browsers do: `https://Shop.example:443/` →
+ * `https://shop.example`.
+ */
 export const origins = commaSeparated
   .pipe(z.array(url))
   .transform((urls) => urls.map((one) => new URL(one).origin))

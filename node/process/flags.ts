@@ -283,7 +283,10 @@ export const nodeFlags = {
 
 type ParsedFlags = FlagValues<typeof nodeFlags>
 
-/** Parses and validates a node's command line. @throws UsageError */
+/**
+ * Parses and validates a node's command line.
+ * @throws UsageError
+ */
 export function parseFlags(
   args: readonly string[],
   environment: { readonly [name: string]: string | undefined } = {},
@@ -292,7 +295,10 @@ export function parseFlags(
   return checkFlags(parseCommandLine({ flags: nodeFlags, operands: [] }, args, environment).flags, hostName)
 }
 
-/** Validates combinations of flags and derives the node's configuration. @throws UsageError */
+/**
+ * Validates combinations of flags and derives the node's configuration.
+ * @throws UsageError
+ */
 export function checkFlags(given: ParsedFlags, hostName = hostname()) {
   const nodeConfig = toNodeConfig(given, hostName)
   if (nodeConfig.electionTimeoutMaxMs < nodeConfig.electionTimeoutMinMs)
@@ -342,8 +348,8 @@ function checkStripeFlags({
 }
 
 /**
- * Rejects an advertised address that peers can't dial, such as 0.0.0.0 or port 0. Otherwise the mistake would surface only
- * at the first reconnect.
+ * Rejects an advertised address that peers can't dial, such as 0.0.0.0 or port 0. Otherwise the mistake would
+ * surface only at the first reconnect.
  */
 function requireReachable(address: string, flag: string, remedy: string): string {
   if (isReachable(address.includes('://') ? address : `http://${address}`)) return address

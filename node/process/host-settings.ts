@@ -78,7 +78,10 @@ export function filterVariables(variables: Variables, keep: (variable: string) =
   return Object.fromEntries(Object.entries(variables).filter(([variable]) => keep(variable)))
 }
 
-/** Replaces the value of each variable that names a file, such as its path by its content. An empty one stays empty. */
+/**
+ * Replaces the value of each variable that names a file, such as its path by its content. An empty one stays
+ * empty.
+ */
 export function mapFiles(variables: Variables, replace: (value: string, name: string) => string): Variables {
   return Object.fromEntries(
     Object.entries(variables).map(([variable, value]) => {

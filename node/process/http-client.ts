@@ -1,4 +1,7 @@
-/** The client for outgoing HTTP, with SSRF protection: private addresses are blocked unless the operator allows them. */
+/**
+ * The client for outgoing HTTP, with SSRF protection: private addresses are blocked unless the operator
+ * allows them.
+ */
 
 import { lookup as systemLookup, Resolver } from 'node:dns/promises'
 import {
@@ -24,7 +27,10 @@ const dnsCacheTtlMs = 30_000
 const nat64 = ipaddr.IPv6.parseCIDR('64:ff9b::/96')
 const globalUnicast = ipaddr.IPv6.parseCIDR('2000::/3')
 
-/** Returns whether an IP address is non-public. IPv4-mapped and NAT64 addresses count as the IPv4 address that they embed. */
+/**
+ * Returns whether an IP address is non-public. IPv4-mapped and NAT64 addresses count as the IPv4 address that
+ * they embed.
+ */
 export function isPrivate(text: string): boolean {
   const address = ipaddr.process(text)
   if (address instanceof ipaddr.IPv4) return address.range() !== 'unicast'
@@ -37,8 +43,8 @@ type Address = { readonly address: string; readonly family: number }
 export type ResolveHost = (host: string) => Promise<readonly Address[]>
 
 /**
- * Returns a host name resolver that queries DNS directly. It uses `dns.lookup`, which also knows local names, only as a
- * fallback, because that call shares libuv's thread pool with password hashing.
+ * Returns a host name resolver that queries DNS directly. It uses `dns.lookup`, which also knows local names,
+ * only as a fallback, because that call shares libuv's thread pool with password hashing.
  */
 function createSystemResolver(): ResolveHost {
   const resolver = new Resolver({ timeout: dnsTimeoutMs, tries: 1 })
@@ -72,15 +78,16 @@ function findPolicyViolation(url: URL, addresses: readonly Address[], toPrivate:
   const isPublic = addresses.some(({ address }) => !isPrivate(address))
   if (!toPrivate && !isPublic && addresses.length > 0)
     return 'it has a private address, which needs --webhooks-to-private-addresses at every node'
-  // Require HTTPS outside the operator's own network, because webhook payloads contain customers' personal data.
+  // Require HTTPS outside the operator's own network, because webhook payloads contain customers' personal
+  // data.
   if (url.protocol === 'http:' && (isPublic || !toPrivate))
     return 'outside of your own network only https is allowed'
   return null
 }
 
 /**
- * Returns a check that applies the policy of `createHttpPoster` without connecting. A name that does not resolve in time
- * passes, since every delivery checks again.
+ * Returns a check that applies the policy of `createHttpPoster` without connecting. A name that does not
+ * resolve in time passes, since every delivery checks again.
  */
 export function createUrlCheck(
   { toPrivate }: { toPrivate: boolean },
@@ -104,7 +111,10 @@ type RequestOptions = Pick<OutgoingPost, 'headers'> & {
   readonly signal: AbortSignal
   readonly body?: string
 }
-/** Sends one request, and resolves with the head of the response. It follows no redirect. @throws ForbiddenAddressError */
+/**
+ * Sends one request, and resolves with the head of the response. It follows no redirect.
+ * @throws ForbiddenAddressError
+ */
 export type Send = (target: URL, options: RequestOptions) => Promise<IncomingMessage>
 
 /** Returns a function that sends requests under the address policy. `toPrivate` allows private addresses. */
@@ -150,7 +160,10 @@ export async function withDeadline<T>(
   }
 }
 
-/** Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses. */
+/**
+ * Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows
+ * private addresses.
+ */
 export function createHttpPoster({ toPrivate }: { toPrivate: boolean }, findHost?: ResolveHost): Post {
   const send = createSender(toPrivate, findHost)
   return async ({ url, headers, body }) => {
@@ -205,7 +218,10 @@ export class DeadlineError extends Error {
   }
 }
 
-/** Returns the error's message. If connecting failed at several addresses, returns the first failure's message. */
+/**
+ * Returns the error's message. If connecting failed at several addresses, returns the first failure's
+ * message.
+ */
 export function describeError(error: unknown): string {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error
   return first instanceof Error ? first.message : String(first)

@@ -93,7 +93,10 @@ export type HttpsConfig = NonNullable<ReturnType<typeof checkHttpsFlags>>
 
 type Given = FlagValues<typeof httpsFlags> & { readonly publicUrl: string | null }
 
-/** Returns the HTTPS configuration, or null without `--https`. @throws UsageError */
+/**
+ * Returns the HTTPS configuration, or null without `--https`.
+ * @throws UsageError
+ */
 export function checkHttpsFlags(given: Given) {
   const { https, httpRedirect, acmeUrl, acmeEmail, tlsCertFile, tlsKeyFile, publicPaths, alias } = given
   if (https === null) {

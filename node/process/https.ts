@@ -20,10 +20,16 @@ import type { Keyring } from './keyring.ts'
 /** Enough for TCP, TLS and a request between continents. */
 const probeTimeoutMs = 1_500
 const addressesMax = 32
-/** Debian's /etc/hosts maps the host's own name to this address, which hides DNS if the host is named like the shop. */
+/**
+ * Debian's /etc/hosts maps the host's own name to this address, which hides DNS if the host is named like the
+ * shop.
+ */
 const ownHostAddress = '127.0.1.1'
 
-/** Reads and validates the operator's certificate, or returns null if there is none. @throws UsageError */
+/**
+ * Reads and validates the operator's certificate, or returns null if there is none.
+ * @throws UsageError
+ */
 export function readOwnCertificate(
   config: HttpsConfig | null,
   readFile: (path: string, flag: string) => string,
@@ -47,7 +53,10 @@ export function readOwnCertificate(
   }
 }
 
-/** Sends a GET on a new connection, and returns what `read` makes of a 200. Returns null for any other outcome. */
+/**
+ * Sends a GET on a new connection, and returns what `read` makes of a 200. Returns null for any other
+ * outcome.
+ */
 async function probe(
   send: (options: RequestOptions) => ClientRequest,
   read: (response: IncomingMessage) => Promise<string> | string | null,
@@ -82,7 +91,8 @@ export function createHttpsPorts(
   const headers = { Host: url.host }
   // If the shop is at the standard port, so is the redirect, whichever local ports they are forwarded to.
   const [port, challengePort] = url.port === '' ? [443, 80] : [Number(url.port), redirect?.port]
-  // This host need not trust the shop's CA. The probe sends no secret, and its result matters only to a node that is impaired.
+  // This host need not trust the shop's CA. The probe sends no secret, and its result matters only to a node
+  // that is impaired.
   const tls = { servername: isIP(name) === 0 ? name : '', rejectUnauthorized: false }
   const addresses = new Map<string, readonly string[]>()
   return {

@@ -7,7 +7,10 @@ const idlePercentMax = 10
 const idleSamplesMin = 10
 /** After this many busy load samples, a node has optimized code that is worth keeping. */
 const busySamplesMin = 3
-/** Heap growth since the last forced GC that justifies losing that code. Serving shoppers stays below it; an import does not. */
+/**
+ * Heap growth since the last forced GC that justifies losing that code. Serving shoppers stays below it; an
+ * import does not.
+ */
 const growthBytesMin = 256 * 1024 * 1024
 
 /** Measures and garbage-collects a heap. */
@@ -23,8 +26,9 @@ export function processHeap(): Heap {
 }
 
 /**
- * Returns a callback that takes the load once per second, and forces a GC when the node goes idle with a lot of garbage or
- * right after startup. It does so no more often, because a forced GC discards optimized code (see README.md).
+ * Returns a callback that takes the load once per second, and forces a GC when the node goes idle with a lot
+ * of garbage or right after startup. It does so no more often, because a forced GC discards optimized code
+ * (see README.md).
  */
 export function createIdleCollector({ sizeBytes, collect }: Heap): (loadPercent: number) => void {
   let idleSamples = 0

@@ -4,7 +4,9 @@ import { SoukError } from '../util/errors.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
-/** Maximum size of a key. A longer one most likely means that the wrong file was given as the cluster secret. */
+/**
+ * Maximum size of a key. A longer one most likely means that the wrong file was given as the cluster secret.
+ */
 const keySizeBytesMax = 1_024
 /** Most keys in the cluster secret file. This is generous, since key rotation needs only two. */
 const keysMax = 16
@@ -71,7 +73,9 @@ function parseKeys(text: string): Key[] {
   return keys
 }
 
-/** Derives a key per label (domain separation), so that a handshake proof is never valid as a session token. */
+/**
+ * Derives a key per label (domain separation), so that a handshake proof is never valid as a session token.
+ */
 function derive(secret: Buffer, label: KeyLabel): KeyObject {
   return createSecretKey(
     Buffer.from(hkdfSync('sha256', secret, 'souk', `souk ${label} v1`, derivedSizeBytes)),
@@ -90,13 +94,18 @@ type DerivedKeys = {
   readonly derived: ReadonlyMap<KeyLabel, readonly KeyObject[]>
 }
 
-/** Signs and verifies with the cluster secret. To allow rotation, every key signs, and any one key verifies. */
+/**
+ * Signs and verifies with the cluster secret. To allow rotation, every key signs, and any one key verifies.
+ */
 export class Keyring {
   /** Emits when `replaceKeys` changes the keys. */
   readonly changed = new Emitter()
   #keys: DerivedKeys
 
-  /** Parses the text of a secret file. @throws `invalid-request`, with the line number but never the secret. */
+  /**
+   * Parses the text of a secret file.
+   * @throws `invalid-request`, with the line number but never the secret.
+   */
   constructor(text: string) {
     const keys = parseKeys(text)
     const derived = labels.map((label) => [label, keys.map(({ secret }) => derive(secret, label))] as const)

@@ -15,8 +15,8 @@ export function deriveNodeUrl(http: string, p2p: string): string {
 }
 
 /**
- * Returns the default for `--p2p-public`. A wildcard `p2p` is replaced by the `--join` entry that names this host, or else
- * by the host name, so that all hosts can use identical flags.
+ * Returns the default for `--p2p-public`. A wildcard `p2p` is replaced by the `--join` entry that names this
+ * host, or else by the host name, so that all hosts can use identical flags.
  */
 export function derivePublicAddress(p2p: string, join: readonly string[], hostName: string): string {
   if (!isWildcard(p2p) || hostName === 'localhost') return p2p

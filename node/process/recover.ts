@@ -60,8 +60,8 @@ function refuse(reason: string): never {
 }
 
 /**
- * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred from the
- * applied index, the stored vote, and the order outcomes that were pulled from other members.
+ * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred
+ * from the applied index, the stored vote, and the order outcomes that were pulled from other members.
  */
 function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const { index, config } = shop.applied()
@@ -69,15 +69,18 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const self = log.identity().memberId
   const lastIndex = log.lastIndex()
   if (log.termAt(lastIndex) !== term) return index
-  // The last entry is of the current term. If this voter was not that term's primary, both it and the primary have the
-  // entry. Two of at most three voters are a quorum, so the whole log counts as committed.
+  // The last entry is of the current term. If this voter was not that term's primary, both it and the primary
+  // have the entry. Two of at most three voters are a quorum, so the whole log counts as committed.
   if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
     return Math.max(index, lastIndex)
   const soldIndex = local.sales.watermark()
   return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
 }
 
-/** Summarizes the survivor's data without changing it. @throws StorageError if recovery from this node is impossible. */
+/**
+ * Summarizes the survivor's data without changing it.
+ * @throws StorageError if recovery from this node is impossible.
+ */
 export function inspectSurvivor(stores: RecoveryStores) {
   const { log, shop, local } = stores
   const marker = readMarker(stores)
@@ -101,12 +104,17 @@ export function inspectSurvivor(stores: RecoveryStores) {
   return {
     clusterId,
     member,
-    /** Whether the surviving node was a voter or learner, and so has all orders and accounts through `lastIndex`. */
+    /**
+     * Whether the surviving node was a voter or learner, and so has all orders and accounts through
+     * `lastIndex`.
+     */
     hasOrders,
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: marker?.committedIndex ?? findCommittedIndex(stores),
-    /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
+    /**
+     * The highest log index of order and account changes pulled from other members. May exceed `lastIndex`.
+     */
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
     others: others.map(({ node }) => node),
     staleReason: stores.staleReason(),
@@ -241,8 +249,9 @@ function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: Recovery
   const survivor = inspectSurvivor(stores)
   if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger, false)
-    // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and event ids. The
-    // other voters may have given the old numbers to different entries. That also holds after an entry that fails here.
+    // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and
+    // event ids. The other voters may have given the old numbers to different entries. That also holds after
+    // an entry that fails here.
     forkOnce(stores, marker)
     if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger, true)
     // The review comes last, so that those entries have the results that the old cluster may have reported.
@@ -274,8 +283,8 @@ function forkOnce({ shop, connections }: RecoveryStores, marker: RecoveryMarker)
 }
 
 /**
- * Computes the start of the new cluster's log: a new term, and an index far beyond the old cluster's, so that no index is
- * reused.
+ * Computes the start of the new cluster's log: a new term, and an index far beyond the old cluster's, so that
+ * no index is reused.
  */
 function computeLogStart(
   { log, shop }: RecoveryStores,

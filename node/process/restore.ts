@@ -65,8 +65,8 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
 }
 
 /**
- * Verifies a backup file and restores it into `directory` as a new cluster. With a null `directory`, only verifies. Returns the
- * report's lines.
+ * Verifies a backup file and restores it into `directory` as a new cluster. With a null `directory`, only
+ * verifies. Returns the report's lines.
  * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
  */
 export async function restoreFile(
@@ -180,7 +180,8 @@ async function restoreBucket(
 
 /**
  * Runs `souk restore` for a file, a directory, a bucket or a recovery file, and returns the report's lines.
- * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or damaged object.
+ * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or
+ * damaged object.
  */
 export async function restoreFrom(
   source: string,
@@ -204,8 +205,9 @@ export async function restoreFrom(
 }
 
 /**
- * Runs `souk backup verify`: restores a bucket, a file or a directory's newest backup into a temporary directory, and
- * returns what it contains. @throws As `restoreFrom` does.
+ * Runs `souk backup verify`: restores a bucket, a file or a directory's newest backup into a temporary
+ * directory, and returns what it contains.
+ * @throws As `restoreFrom` does.
  */
 export async function verifyRestorable(
   source: string,

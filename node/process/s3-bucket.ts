@@ -56,12 +56,18 @@ function readErrorCode({ body }: Reply): string {
   return /<Code>([\w.]{1,60})<\/Code>/.exec(body.toString('utf8', 0, 4_096))?.[1] ?? ''
 }
 
-/** The status shows these errors, so they name neither the bucket nor the server's message, which may repeat the key's id. */
+/**
+ * The status shows these errors, so they name neither the bucket nor the server's message, which may repeat
+ * the key's id.
+ */
 function failure(reason: string, data = {}): SoukError {
   return new SoukError('storage-failed', `the bucket ${reason}`, data)
 }
 
-/** Returns the URL of a bucket, without a trailing slash. Amazon's certificates don't cover host names with more dots. */
+/**
+ * Returns the URL of a bucket, without a trailing slash. Amazon's certificates don't cover host names with
+ * more dots.
+ */
 export function locateBucket(name: string, endpoint: string | null, region: string): string {
   const amazon = `https://${/^[a-z0-9-]+$/.test(name) ? '{bucket}.' : ''}s3.${region}.amazonaws.com`
   const base = endpoint ?? amazon
@@ -141,7 +147,8 @@ export class S3Bucket implements Bucket {
     for (let pages = 0; pages < listingPagesMax; pages += 1) {
       const body = this.#check('a listing', await this.#sendWithRetries('GET', start + continuation))
       const { page, items } = parseListing(body, item)
-      // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut short.
+      // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut
+      // short.
       if (
         !body.includes(`</${root}>`) ||
         items.some(({ Key, Size }) => Key === undefined || Size === undefined)

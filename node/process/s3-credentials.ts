@@ -10,7 +10,9 @@ export type S3Credentials = {
 
 type Variables = { readonly [name: string]: string | undefined }
 
-/** Returns the values of the profile `default`, or else of the only profile, with their names in upper case. */
+/**
+ * Returns the values of the profile `default`, or else of the only profile, with their names in upper case.
+ */
 function readProfile(text: string): Variables {
   const profiles = new Map<string, Record<string, string>>()
   let profile = 'default'
@@ -22,7 +24,10 @@ function readProfile(text: string): Variables {
   return (profiles.size === 1 ? [...profiles.values()][0] : profiles.get('default')) ?? {}
 }
 
-/** Reads a file in the format of `~/.aws/credentials`, or without one the AWS_* variables. @throws UsageError without any value. */
+/**
+ * Reads a file in the format of `~/.aws/credentials`, or without one the AWS_* variables.
+ * @throws UsageError without any value.
+ */
 export function readS3Credentials(path: string | null, environment: Variables = process.env): S3Credentials {
   if (path === null) return toCredentials(environment, null)
   let text: string

@@ -23,8 +23,8 @@ const poolOptions = {
 } as const
 
 /**
- * Returns the name for EHLO (RFC 5321, section 4.1.1.1): the machine's if it is fully qualified, and otherwise the sender's
- * domain. nodemailer would send `[127.0.0.1]`, which spam filters penalize.
+ * Returns the name for EHLO (RFC 5321, section 4.1.1.1): the machine's if it is fully qualified, and
+ * otherwise the sender's domain. nodemailer would send `[127.0.0.1]`, which spam filters penalize.
  */
 function chooseClientName(machine: string, from: string): string {
   const isQualified = /\.(?!(?:local|localdomain|internal|lan)$)[a-z][\w-]*$/i.test(machine)

@@ -4,7 +4,8 @@
  * - `log.db` or `local.db` corrupt: fence the node; an operator must replace it.
  * - A statement hits corruption in `shop.db`: restart, which rebuilds the file.
  * - The integrity check finds corruption in `shop.db`: replace it with a snapshot.
- * - The integrity check finds corruption on an indispensable node: keep serving, and report it in `souk status`.
+ * - The integrity check finds corruption on an indispensable node: keep serving, and report it in
+ *   `souk status`.
  * - I/O error: exit.
  */
 
@@ -23,13 +24,19 @@ import { CheckSchedule } from './check-schedule.ts'
 
 const verifyIntervalMs = 1_000
 /**
- * Interval between attempts to copy deleted but still open databases back to disk. It also delays the first attempt, so
- * that a running `rm -r` does not delete the copies.
+ * Interval between attempts to copy deleted but still open databases back to disk. It also delays the first
+ * attempt, so that a running `rm -r` does not delete the copies.
  */
 const rescueIntervalMs = 250
-/** Extra pause after failing to copy deleted databases back to disk, because the attempt may have filled the disk. */
+/**
+ * Extra pause after failing to copy deleted databases back to disk, because the attempt may have filled the
+ * disk.
+ */
 const rescueRetryDelayMs = 5_000
-/** If `shop.db` is corrupt again this soon after a rebuild, the node exits, because its disk is probably failing. */
+/**
+ * If `shop.db` is corrupt again this soon after a rebuild, the node exits, because its disk is probably
+ * failing.
+ */
 const rebuildCooldownMs = 30 * 60_000
 
 const remedies = {
@@ -74,7 +81,10 @@ export class StorageGuard {
     this.#exit = exit
   }
 
-  /** Whether the node has stopped serving after a storage failure. Only `StorageGuard` may then end the process. */
+  /**
+   * Whether the node has stopped serving after a storage failure. Only `StorageGuard` may then end the
+   * process.
+   */
   get isFenced(): boolean {
     return this.#isFenced
   }
@@ -102,8 +112,8 @@ export class StorageGuard {
   }
 
   /**
-   * Returns whether a graceful shutdown may proceed. After a storage failure it may not: the guard first copies any deleted
-   * databases back to disk, and then exits the process itself.
+   * Returns whether a graceful shutdown may proceed. After a storage failure it may not: the guard first
+   * copies any deleted databases back to disk, and then exits the process itself.
    */
   beforeStop(): boolean {
     this.#isStopping = true
@@ -111,7 +121,9 @@ export class StorageGuard {
     return !this.#isFenced
   }
 
-  /** Handles the first storage failure. Either fences the node and returns, or exits or restarts the process. */
+  /**
+   * Handles the first storage failure. Either fences the node and returns, or exits or restarts the process.
+   */
   onFailure(failure: StorageError): void {
     if (failure instanceof CorruptShopError) this.#restart(failure)
     const isLost = failure instanceof UnlinkedFileError
@@ -146,7 +158,8 @@ export class StorageGuard {
     const schedule = new CheckSchedule(this.#clock, dirname(connections.shop.file))
     for (let pauseMs = await schedule.readFirstPauseMs(); ;) {
       await pause(this.#clock, pauseMs)
-      // Check first that the database files are still in place, because the integrity check opens them by path.
+      // Check first that the database files are still in place, because the integrity check opens them by
+      // path.
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
@@ -169,8 +182,8 @@ export class StorageGuard {
   }
 
   /**
-   * Replaces a corrupt `shop.db` with a snapshot, or stops serving if another database is corrupt. Resolves to false if
-   * that is not possible and the node keeps serving with the corrupt file.
+   * Replaces a corrupt `shop.db` with a snapshot, or stops serving if another database is corrupt. Resolves
+   * to false if that is not possible and the node keeps serving with the corrupt file.
    */
   async #handleDamage({ stores, scrubber }: GuardedNode, damage: CorruptDatabaseError): Promise<boolean> {
     if (this.#isFenced) return true
@@ -201,8 +214,8 @@ export class StorageGuard {
   }
 
   /**
-   * Copies deleted but still open databases back to disk, repeatedly until the process ends, because more files, including
-   * the copies, may be deleted.
+   * Copies deleted but still open databases back to disk, repeatedly until the process ends, because more
+   * files, including the copies, may be deleted.
    */
   async #runRescueLoop(monitor: StorageMonitor, failure: StorageError): Promise<never> {
     for (;;) {

@@ -34,7 +34,9 @@ const listedEvents = [
   'charge.dispute.updated',
   'charge.dispute.closed',
 ]
-/** The final statuses of a dispute. One that is `prevented` may have ended in a refund by the card network. */
+/**
+ * The final statuses of a dispute. One that is `prevented` may have ended in a refund by the card network.
+ */
 const disputeOutcomes: Readonly<Record<string, Dispute['status']>> = {
   won: 'won',
   warning_closed: 'won',
@@ -44,7 +46,10 @@ const disputeOutcomes: Readonly<Record<string, Dispute['status']>> = {
 /** The languages of the storefront that Checkout also has. For any other, it follows the browser. */
 const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt'])
 
-/** Parses the contents of the two files. @throws UsageError, which never quotes them */
+/**
+ * Parses the contents of the two files.
+ * @throws UsageError, which never quotes them
+ */
 export function parseStripeSecrets(keyText: string, webhookText: string | null): StripeSecrets {
   const key = keyText.trim()
   if (key.startsWith('pk_'))
@@ -97,7 +102,8 @@ function toSessionStatus(session: Stripe.Checkout.Session): RemoteSession['statu
   const { status, payment_status: paymentStatus, payment_intent: intent } = session
   if (paymentStatus === 'paid') return 'paid'
   if (status !== 'complete') return status === 'expired' ? 'expired' : 'open'
-  // A session whose delayed payment has failed looks like one that is processing. Only its PaymentIntent tells.
+  // A session whose delayed payment has failed looks like one that is processing. Only its PaymentIntent
+  // tells.
   const intentStatus = typeof intent === 'object' ? intent?.status : undefined
   return intentStatus === 'requires_payment_method' || intentStatus === 'canceled' ? 'failed' : 'processing'
 }
@@ -146,7 +152,8 @@ function toSessionParams(session: NewSession): Stripe.Checkout.SessionCreatePara
   return {
     mode: 'payment',
     line_items: [{ quantity: 1, price_data: price }],
-    // An account may default to either. The first makes Stripe the seller, and the second converts the price for a fee.
+    // An account may default to either. The first makes Stripe the seller, and the second converts the price
+    // for a fee.
     managed_payments: { enabled: false },
     adaptive_pricing: { enabled: false },
     client_reference_id: order,
@@ -160,7 +167,9 @@ function toSessionParams(session: NewSession): Stripe.Checkout.SessionCreatePara
   }
 }
 
-/** Implements the port with the SDK. It leaves retries to the primary, which uses the same idempotency keys. */
+/**
+ * Implements the port with the SDK. It leaves retries to the primary, which uses the same idempotency keys.
+ */
 export class SdkGateway implements StripeGateway {
   readonly #config: Stripe.StripeConfig
   #secrets: StripeSecrets

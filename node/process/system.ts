@@ -8,11 +8,14 @@ import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../u
 import { Semaphore } from '../util/concurrency.ts'
 import type { LogLevel, ProcessLog } from '../util/log-level.ts'
 
-/** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
+/**
+ * Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's
+ * CPU use.
+ */
 const wakeIntervalMs = 50
 /**
- * A timer may fire this much early. Timers are rounded up to multiples of `wakeIntervalMs`, so one that is set just after
- * such a wakeup would otherwise wait a whole extra interval.
+ * A timer may fire this much early. Timers are rounded up to multiples of `wakeIntervalMs`, so one that is
+ * set just after such a wakeup would otherwise wait a whole extra interval.
  */
 const earlyMsMax = 5
 
@@ -24,7 +27,10 @@ type TimerBucket = {
 }
 
 class CoalescedTimers {
-  /** Shared timers by wall-clock due time. All nodes thus wake together, so their messages cause no extra wakeups. */
+  /**
+   * Shared timers by wall-clock due time. All nodes thus wake together, so their messages cause no extra
+   * wakeups.
+   */
   readonly #byMoment = new Map<number, TimerBucket>()
 
   wait(delayMs: number, callback: () => void): CancelTimer {
@@ -78,7 +84,9 @@ export function systemClock(): Clock {
 /** The largest range that `crypto.randomInt` supports. */
 const randomRange = 2 ** 48 - 1
 
-/** Random bytes fetched at once into a pool, because each fetch costs microseconds and most callers need few. */
+/**
+ * Random bytes fetched at once into a pool, because each fetch costs microseconds and most callers need few.
+ */
 const poolSizeBytes = 4_096
 
 /** Returns a cryptographically secure source of randomness. */
@@ -111,9 +119,15 @@ const saltSizeBytes = 16
 const hashSizeBytes = 32
 /** scrypt needs 128 × N × r bytes. Doubled to allow for OpenSSL's overhead. */
 const scryptMemoryBytesMax = 2 * 128 * scryptCost.N * scryptCost.r
-/** Most password hashes computed at once. Each takes 32 MiB and one of libuv's four threads, which DNS also needs. */
+/**
+ * Most password hashes computed at once. Each takes 32 MiB and one of libuv's four threads, which DNS also
+ * needs.
+ */
 const hashesRunningMax = 2
-/** Most password hashes queued. One takes up to 500 ms on a busy machine, so a longer queue would cause timeouts. */
+/**
+ * Most password hashes queued. One takes up to 500 ms on a busy machine, so a longer queue would cause
+ * timeouts.
+ */
 const hashesWaitingMax = 16
 const registrationsWaitingMax = 8
 
@@ -121,8 +135,8 @@ const scryptAsync = promisify<string, Uint8Array, number, object, Buffer>(scrypt
 const hashPattern = /^scrypt\$(\d{1,2})\$(\d{1,2})\$(\d{1,2})\$([A-Za-z0-9_-]{22})\$([A-Za-z0-9_-]{43})$/
 
 /**
- * Returns an scrypt hasher that throws `overloaded` under excess load. Hashes have the form `scrypt$log2(N)$r$p$SALT$HASH`
- * (base64url), so that the cost can be raised later.
+ * Returns an scrypt hasher that throws `overloaded` under excess load. Hashes have the form
+ * `scrypt$log2(N)$r$p$SALT$HASH` (base64url), so that the cost can be raised later.
  */
 export function systemPasswordHasher(cost = scryptCost): PasswordHasher {
   const message = 'too many logins and registrations are in progress'
@@ -178,7 +192,9 @@ const redactedFields = [
 /** Most bytes of log lines that are buffered while stdout is unwritable. */
 const logBufferBytesMax = 1024 * 1024
 
-/** Returns a stdout stream that drops lines on write errors (full disk, closed terminal) instead of crashing. */
+/**
+ * Returns a stdout stream that drops lines on write errors (full disk, closed terminal) instead of crashing.
+ */
 function standardOutput(): DestinationStream {
   const lines = destination({ fd: 1, sync: true, maxLength: logBufferBytesMax })
   lines.on('error', () => undefined)
@@ -186,8 +202,8 @@ function standardOutput(): DestinationStream {
 }
 
 /**
- * Returns a logger that writes JSON lines to stdout or `to`, synchronously so that a crash loses none. The fields of `base`
- * are added to every line.
+ * Returns a logger that writes JSON lines to stdout or `to`, synchronously so that a crash loses none. The
+ * fields of `base` are added to every line.
  */
 export function systemLogger(options: { level: LogLevel; base: object; to?: DestinationStream }): ProcessLog {
   const logger = pino(

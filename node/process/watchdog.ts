@@ -10,7 +10,10 @@ const relaxedTimeoutUs = 3_600_000_000
 
 type Notify = (state: string) => void
 
-/** Returns `sd_notify`. Node.js has no Unix datagram sockets, and `systemd-notify` would cost a process each time. */
+/**
+ * Returns `sd_notify`. Node.js has no Unix datagram sockets, and `systemd-notify` would cost a process each
+ * time.
+ */
 function loadNotify(): Notify {
   const { functions } = process.getBuiltinModule('node:ffi').dlopen('libsystemd.so.0', {
     sd_notify: { arguments: ['i32', 'string'], return: 'i32' },
@@ -22,7 +25,10 @@ function loadNotify(): Notify {
 export class Watchdog {
   #notify: Notify | null = null
 
-  /** Reports that the node has started. From then on, systemd kills it if its event loop stalls for `WatchdogSec`. */
+  /**
+   * Reports that the node has started. From then on, systemd kills it if its event loop stalls for
+   * `WatchdogSec`.
+   */
   start(clock: Clock, logger: Logger, environment = process.env, load = loadNotify): void {
     if (environment['NOTIFY_SOCKET'] === undefined) return
     let notify: Notify
@@ -43,7 +49,10 @@ export class Watchdog {
     every(clock, timeoutUs / 1_000 / notificationsPerTimeout, () => notify('WATCHDOG=1'))
   }
 
-  /** Allows long stalls from now on: a node that no longer serves may be closing, rescuing or rebuilding its databases. */
+  /**
+   * Allows long stalls from now on: a node that no longer serves may be closing, rescuing or rebuilding its
+   * databases.
+   */
   relax(): void {
     this.#notify?.(`WATCHDOG_USEC=${relaxedTimeoutUs}`)
   }

@@ -32,7 +32,10 @@ export interface Logger {
 
 /** Hashes and verifies passwords with scrypt, off the event loop. The simulator uses a fast fake. */
 export interface PasswordHasher {
-  /** Hashes a password. `anonymous` callers get less hashing capacity, so sign-ups cannot starve account owners. */
+  /**
+   * Hashes a password. `anonymous` callers get less hashing capacity, so sign-ups cannot starve account
+   * owners.
+   */
   hash(password: string, caller: 'anonymous' | 'owner'): Promise<string>
   /** Checks a password. With a null `hash` (no such account) it takes equally long and returns false. */
   verify(password: string, hash: string | null): Promise<boolean>
@@ -41,15 +44,24 @@ export interface PasswordHasher {
 /** The free and total space of a file system. */
 export type DiskSpace = { readonly freeBytes: number; readonly sizeBytes: number }
 
-/** The replicated clock that measures durations, such as the lifetime of a cart. Members agree on it to within seconds. */
+/**
+ * The replicated clock that measures durations, such as the lifetime of a cart. Members agree on it to within
+ * seconds.
+ */
 export type ClusterTime = {
-  /** Returns Unix time in milliseconds. It is monotonic, and stops while the node has no contact with a primary. */
+  /**
+   * Returns Unix time in milliseconds. It is monotonic, and stops while the node has no contact with a
+   * primary.
+   */
   nowMs(): number
   /**
-   * Returns the persisted cluster time, or 0. Use it to decide which expired data to delete, because `nowMs` falls back to
-   * the possibly wrong wall clock on a node that lost its state.
+   * Returns the persisted cluster time, or 0. Use it to decide which expired data to delete, because `nowMs`
+   * falls back to the possibly wrong wall clock on a node that lost its state.
    */
   persistedMs(): number
-  /** Returns the calendar's Unix time in milliseconds. Unlike `nowMs`, it counts downtime. Use it for dates that a person sees. */
+  /**
+   * Returns the calendar's Unix time in milliseconds. Unlike `nowMs`, it counts downtime. Use it for dates
+   * that a person sees.
+   */
   calendarMs(): number
 }

@@ -14,7 +14,10 @@ export class Semaphore {
     this.#limit = limit
   }
 
-  /** Runs a task when its turn comes. @throws `overloaded` if the queue is full. */
+  /**
+   * Runs a task when its turn comes.
+   * @throws `overloaded` if the queue is full.
+   */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#limit !== undefined && this.#waiting.length >= this.#limit.waitingMax)
       throw new SoukError('overloaded', this.#limit.message, {}, { retryAfterSeconds: 2 })

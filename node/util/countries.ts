@@ -1,4 +1,7 @@
-/** All ISO 3166-1 alpha-2 country codes, and XK for Kosovo. `Intl` can translate these codes but cannot list them. */
+/**
+ * All ISO 3166-1 alpha-2 country codes, and XK for Kosovo. `Intl` can translate these codes but cannot list
+ * them.
+ */
 export const countryCodes: readonly string[] =
   `AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW
   BY BZ CA CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI

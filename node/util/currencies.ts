@@ -1,6 +1,6 @@
 /**
- * Currencies and their number of decimal digits. The digits define what stored amounts mean, so they never come from
- * `Intl`, whose data differs from ISO 4217 and changes between Node.js releases.
+ * Currencies and their number of decimal digits. The digits define what stored amounts mean, so they never
+ * come from `Intl`, whose data differs from ISO 4217 and changes between Node.js releases.
  */
 
 /** A currency and its minor-unit digits. An amount of 1 is 10^-`digits` of the major unit. */
@@ -17,8 +17,8 @@ function digitsByCode(codesByDigits: { readonly [digits: number]: string }): Rea
 }
 
 /**
- * ISO 4217 List One, as published by SIX on 2026-01-01 (amendment 180), without codes that have no minor unit (such as
- * XAU). Updates affect only new clusters.
+ * ISO 4217 List One, as published by SIX on 2026-01-01 (amendment 180), without codes that have no minor unit
+ * (such as XAU). Updates affect only new clusters.
  */
 const isoDigits = digitsByCode({
   0: 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF',
@@ -32,15 +32,19 @@ const isoDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
-/** Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no minor unit. */
+/**
+ * Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no
+ * minor unit.
+ */
 export function findIsoCurrency(code: string): Currency | null {
   const digits = isoDigits.get(code)
   return digits === undefined ? null : { code, digits }
 }
 
 /**
- * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. The digits of a
- * withdrawn code are a guess, which is never stored: `checkCurrencyFlag` accepts such a code only for an existing shop.
+ * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. The
+ * digits of a withdrawn code are a guess, which is never stored: `checkCurrencyFlag` accepts such a code only
+ * for an existing shop.
  */
 export function initialCurrency(code: string | null): Currency {
   const chosen = code ?? defaultCurrencyCode
@@ -48,8 +52,8 @@ export function initialCurrency(code: string | null): Currency {
 }
 
 /**
- * Checks `--currency` (null without the flag) against the shop's currency (null if not yet known). Returns why the node
- * must not start, or null. An existing shop may keep a code that ISO has withdrawn.
+ * Checks `--currency` (null without the flag) against the shop's currency (null if not yet known). Returns
+ * why the node must not start, or null. An existing shop may keep a code that ISO has withdrawn.
  */
 export function checkCurrencyFlag(given: string | null, stored: string | null): string | null {
   if (given === null || given === stored) return null

@@ -1,7 +1,7 @@
 /**
- * Incremental, order-independent digests of rows: the sum modulo 2^256 of the SHA-256 of each row's canonical text (AdHash;
- * Bellare and Micciancio, 1997). An attacker who chooses rows can find collisions at this width. That is acceptable,
- * because all writers are trusted and the digest only detects bugs and corruption.
+ * Incremental, order-independent digests of rows: the sum modulo 2^256 of the SHA-256 of each row's canonical
+ * text (AdHash; Bellare and Micciancio, 1997). An attacker who chooses rows can find collisions at this
+ * width. That is acceptable, because all writers are trusted and the digest only detects bugs and corruption.
  */
 
 import { hash } from 'node:crypto'

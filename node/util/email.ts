@@ -1,6 +1,7 @@
 /**
- * E-mail addresses as people type them. The results depend on the runtime's Unicode version, so call these functions where
- * an address enters the shop or is searched for, and never in a command. Commands may call `normalizeEmail` on a stored address.
+ * E-mail addresses as people type them. The results depend on the runtime's Unicode version, so call these
+ * functions where an address enters the shop or is searched for, and never in a command. Commands may call
+ * `normalizeEmail` on a stored address.
  */
 
 import { normalizeUnicode } from './unicode.ts'
@@ -11,11 +12,16 @@ const notAscii = /[^\0-\x7f]/
 /** Characters without width, except the joiners with which Persian and Indian scripts are spelled. */
 const invisible = /(?!(?<=[^\0-\x7f])[\u200c\u200d][^\0-\x7f])\p{Default_Ignorable_Code_Point}/gu
 
-/** RFC 5322's `atext`, and the letters that RFC 6531 adds. Unassigned characters have no stable normal form. */
+/**
+ * RFC 5322's `atext`, and the letters that RFC 6531 adds. Unassigned characters have no stable normal form.
+ */
 const atom = String.raw`(?:[\p{L}\p{M}\p{N}!#$%&'*+/=?^_\x60{|}~\-]|\u200c|\u200d)+`
 const localPart = new RegExp(String.raw`^(?:${atom}(?:\.${atom})*|"(?:[ !#-\[\]-~]|\\[ -~])+")$`, 'u')
 const domainName = /^(?:[a-z\d][a-z\d-]*\.)+[a-z][a-z\d-]*[a-z\d]$/i
-/** Until 2009, two Japanese carriers issued addresses with dots in a row and before the `@`. They still deliver to them. */
+/**
+ * Until 2009, two Japanese carriers issued addresses with dots in a row and before the `@`. They still
+ * deliver to them.
+ */
 const dottedAddress = /^\w[\w.-]*@(?:docomo|ezweb)\.ne\.jp$/i
 
 /** Returns the ASCII form of an internationalized domain (UTS 46), and any other text unchanged. */
@@ -24,7 +30,10 @@ export function toAsciiDomain(domain: string): string {
   return URL.parse(`http://${domain}`)?.hostname ?? domain
 }
 
-/** Returns typed text as an address is stored: trimmed, without invisible or full-width characters, with an ASCII domain. */
+/**
+ * Returns typed text as an address is stored: trimmed, without invisible or full-width characters, with an
+ * ASCII domain.
+ */
 export function toStoredEmail(typed: string): string {
   if (!notAscii.test(typed)) return typed.trim()
   // Phones replace the apostrophe of a name such as O'Brien with a quotation mark.
@@ -52,7 +61,10 @@ export function normalizeEmail(email: string): string {
   return email.trim().normalize('NFKC').toLowerCase()
 }
 
-/** Lowers only ASCII letters, like SQLite's `lower`. It does not depend on the runtime, so commands may call it on any text. */
+/**
+ * Lowers only ASCII letters, like SQLite's `lower`. It does not depend on the runtime, so commands may call
+ * it on any text.
+ */
 export function foldEmail(email: string): string {
   return email.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
 }

@@ -103,19 +103,25 @@ export function ignoreNotFound(error: unknown): null {
 
 /**
  * Rethrows an error that followed a side effect, which `what` describes.
- * @throws `outcome-unknown` for a SoukError, because its own code would tell the client that nothing happened.
+ * @throws `outcome-unknown` for a SoukError, because its own code would tell the client that nothing
+ * happened.
  */
 export function rethrowAfterSideEffect(what: string, error: unknown): never {
   if (!isSoukError(error)) throw error
   throw new SoukError('outcome-unknown', `${what}, but a later step failed`, {}, { cause: error })
 }
 
-/** A violated invariant. It always indicates a bug in Souk, never bad input, and the node must not continue. */
+/**
+ * A violated invariant. It always indicates a bug in Souk, never bad input, and the node must not continue.
+ */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** A database is unusable: I/O error, corruption, or a file of another cluster. The node stops voting and exits. */
+/**
+ * A database is unusable: I/O error, corruption, or a file of another cluster. The node stops voting and
+ * exits.
+ */
 export class StorageError extends Error {
   override readonly name = 'StorageError'
   /** The path of the affected file or directory. */
@@ -130,15 +136,18 @@ export class StorageError extends Error {
   }
 }
 
-/** A database is corrupt or is not Souk's. A corrupt `shop.db` is moved aside; for other files the node refuses to start. */
+/**
+ * A database is corrupt or is not Souk's. A corrupt `shop.db` is moved aside; for other files the node
+ * refuses to start.
+ */
 export class CorruptDatabaseError extends StorageError {}
 
 /** An open file was deleted or replaced. Its content survives only until the process exits. */
 export class UnlinkedFileError extends StorageError {}
 
 /**
- * The data directory is outdated: the node has since run from another copy of it, or `souk recover` rebuilt the cluster
- * without this node.
+ * The data directory is outdated: the node has since run from another copy of it, or `souk recover` rebuilt
+ * the cluster without this node.
  */
 export class StaleDataError extends StorageError {}
 

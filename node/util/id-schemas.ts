@@ -16,7 +16,9 @@ import {
 } from './ids.ts'
 import { formatMessage, type Message } from './message.ts'
 
-/** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
+/**
+ * Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`.
+ */
 export function text(message = 'not well-formed text') {
   return z.string().refine(isCleanText, message)
 }

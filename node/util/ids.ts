@@ -1,4 +1,7 @@
-/** Branded identifiers. Each is parsed once at the boundary, and the brand proves it ("parse, don't validate"). */
+/**
+ * Branded identifiers. Each is parsed once at the boundary, and the brand proves it ("parse, don't
+ * validate").
+ */
 
 import { dayMs } from './durations.ts'
 import { SoukError } from './errors.ts'
@@ -17,7 +20,10 @@ export type VariantId = string & { readonly __brand: 'VariantId' }
 export type Sku = string & { readonly __brand: 'Sku' }
 /** A product's URL slug. */
 export type Handle = string & { readonly __brand: 'Handle' }
-/** An order's id. It is derived from the user and the idempotency key, so a retry at any node yields the same order. */
+/**
+ * An order's id. It is derived from the user and the idempotency key, so a retry at any node yields the same
+ * order.
+ */
 export type OrderId = string & { readonly __brand: 'OrderId' }
 /** A command's id. The log deduplicates by it: a retry gets the stored result. */
 export type CommandId = string & { readonly __brand: 'CommandId' }
@@ -26,8 +32,8 @@ export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
 /** A 256-bit digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
 /**
- * The unique id of a cart entry. It is `k:…` if derived from an idempotency key. Otherwise it is `WRITER.COUNTER`, where
- * `WRITER` identifies the node process that created the entry.
+ * The unique id of a cart entry. It is `k:…` if derived from an idempotency key. Otherwise it is
+ * `WRITER.COUNTER`, where `WRITER` identifies the node process that created the entry.
  */
 export type Tag = string & { readonly __brand: 'Tag' }
 
@@ -42,8 +48,8 @@ export type CatalogVersion = number
 const textLengthMax = 255
 
 /**
- * Returns whether a string is safe to store. NUL truncates strings in some stores, and lone surrogates have no UTF-8
- * encoding, so distinct strings could collide in a database.
+ * Returns whether a string is safe to store. NUL truncates strings in some stores, and lone surrogates have
+ * no UTF-8 encoding, so distinct strings could collide in a database.
  */
 export function isCleanText(value: string): boolean {
   return value.isWellFormed() && !value.includes('\0')
@@ -59,19 +65,28 @@ function invalidIdError(what: string): SoukError {
   return new SoukError('invalid-request', `not a valid ${what}`)
 }
 
-/** Parses a SKU. @throws `invalid-request` */
+/**
+ * Parses a SKU.
+ * @throws `invalid-request`
+ */
 export function parseSku(raw: unknown): Sku {
   if (!isText(raw) || raw.trim() !== raw) throw invalidIdError('SKU')
   return raw as Sku
 }
 
-/** Parses a variant id, which has the syntax of a SKU. @throws `invalid-request` */
+/**
+ * Parses a variant id, which has the syntax of a SKU.
+ * @throws `invalid-request`
+ */
 export function parseVariantId(raw: unknown): VariantId {
   if (!isText(raw) || raw.trim() !== raw) throw invalidIdError('variant id')
   return raw as VariantId
 }
 
-/** Parses a product handle: text without whitespace, slashes, `?`, `#` or control characters. @throws `invalid-request` */
+/**
+ * Parses a product handle: text without whitespace, slashes, `?`, `#` or control characters.
+ * @throws `invalid-request`
+ */
 export function parseHandle(raw: unknown): Handle {
   if (!isText(raw) || /[\s/?#\\]/u.test(raw)) throw invalidIdError('handle')
   return raw as Handle
@@ -84,15 +99,30 @@ function createParser<Id extends string>(what: string, pattern: RegExp): (raw: u
   }
 }
 
-/** Parses a node name. @throws `invalid-request` */
+/**
+ * Parses a node name.
+ * @throws `invalid-request`
+ */
 export const parseNodeName = createParser<NodeName>('node name', /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/)
-/** Parses a member id. @throws `invalid-request` */
+/**
+ * Parses a member id.
+ * @throws `invalid-request`
+ */
 export const parseMemberId = createParser<MemberId>('member id', /^[A-Za-z0-9]{1,100}$/)
-/** Parses an order id. @throws `invalid-request` */
+/**
+ * Parses an order id.
+ * @throws `invalid-request`
+ */
 export const parseOrderId = createParser<OrderId>('order id', /^o[0-9a-f]{32}$/)
-/** Parses a command id. @throws `invalid-request` */
+/**
+ * Parses a command id.
+ * @throws `invalid-request`
+ */
 export const parseCommandId = createParser<CommandId>('command id', /^[\x21-\x7e]{1,200}$/)
-/** Parses a user id: `gDAY-` (days since 1970) and 24 hex digits, or `a` and 32 hex digits. @throws `invalid-request` */
+/**
+ * Parses a user id: `gDAY-` (days since 1970) and 24 hex digits, or `a` and 32 hex digits.
+ * @throws `invalid-request`
+ */
 export const parseUserId = createParser<UserId>('user id', /^(g\d{1,6}-[0-9a-f]{24}|a[0-9a-f]{32})$/)
 
 /** Creates an incarnation id from 16 random bytes. */
@@ -100,7 +130,10 @@ export function createIncarnationId(random: Uint8Array): IncarnationId {
   return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
 }
 
-/** Creates a random command id. The log deduplicates this node's retries by it, but not a client's new request. */
+/**
+ * Creates a random command id. The log deduplicates this node's retries by it, but not a client's new
+ * request.
+ */
 export function randomCommandId(random: Uint8Array): CommandId {
   return `c:${Buffer.from(random).toString('hex')}` as CommandId
 }
@@ -120,7 +153,10 @@ export function guestDay(user: UserId): number {
   return Number(user.slice(1, user.indexOf('-')))
 }
 
-/** Creates a guest id. It takes cluster time, so that a wrong wall clock cannot create an already expired guest. */
+/**
+ * Creates a guest id. It takes cluster time, so that a wrong wall clock cannot create an already expired
+ * guest.
+ */
 export function createGuestId(clusterTimeMs: number, random: Uint8Array): UserId {
   const suffix = Buffer.from(random.subarray(0, 12)).toString('hex')
   return `g${Math.floor(clusterTimeMs / dayMs)}-${suffix}` as UserId

@@ -14,8 +14,9 @@ export class LagTracker {
   }
 
   /**
-   * Compares the replica's position with the newest known position. The replica is behind if it has not caught up since
-   * startup, or has taken over two seconds to reach the position that was newest at an earlier call.
+   * Compares the replica's position with the newest known position. The replica is behind if it has not
+   * caught up since startup, or has taken over two seconds to reach the position that was newest at an
+   * earlier call.
    */
   measure(own: number, newest: number): { pending: number; isBehind: boolean } {
     const nowMs = this.#clock.monotonicMs()

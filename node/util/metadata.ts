@@ -1,4 +1,7 @@
-/** Key-value pairs for integrations, with the limits and the update rules of Stripe (https://docs.stripe.com/metadata). */
+/**
+ * Key-value pairs for integrations, with the limits and the update rules of Stripe
+ * (https://docs.stripe.com/metadata).
+ */
 
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
@@ -11,9 +14,14 @@ export const metadataKeyLengthMax = 40
 /** The longest value, in characters. */
 export const metadataValueLengthMax = 500
 
-/** Texts by key. Its keys are in canonical order, so equal metadata has equal JSON. An object without any omits the field. */
+/**
+ * Texts by key. Its keys are in canonical order, so equal metadata has equal JSON. An object without any
+ * omits the field.
+ */
 export type Metadata = { readonly [key: string]: string }
-/** A change of metadata. An empty string or null removes a key, and null in place of the whole removes all. */
+/**
+ * A change of metadata. An empty string or null removes a key, and null in place of the whole removes all.
+ */
 export type MetadataPatch = { readonly [key: string]: string | null } | null
 
 const keyRule = withValues(
@@ -59,7 +67,9 @@ export const metadataPatchSchema: z.ZodType<MetadataPatch> = createSchema(
   2 * metadataKeysMax,
 ).nullable()
 
-/** Returns the metadata after a patch, or undefined if none is left. Check the result with `hasTooManyKeys`. */
+/**
+ * Returns the metadata after a patch, or undefined if none is left. Check the result with `hasTooManyKeys`.
+ */
 export function mergeMetadata(before: Metadata | undefined, patch?: MetadataPatch): Metadata | undefined {
   if (patch === undefined) return before
   if (patch === null) return undefined

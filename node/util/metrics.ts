@@ -25,7 +25,9 @@ type Report = (name: string, help: string, value: number, labels?: Readonly<Reco
 /** Reports the current values of some metrics. It runs once per scrape. */
 export type Collector = (report: { readonly gauge: Report; readonly counter: Report }) => void
 
-/** A node's Prometheus metrics. Counters are kept as plain numbers, so they are cheap to update and to read. */
+/**
+ * A node's Prometheus metrics. Counters are kept as plain numbers, so they are cheap to update and to read.
+ */
 export class Metrics {
   readonly #help: CounterHelp
   readonly counters: Map<CounterName, number>
@@ -37,7 +39,10 @@ export class Metrics {
   )
   readonly #collectors: Collector[] = []
 
-  /** Starts each counter named in `help` at 0. Prometheus would miss the first increment of an unreported counter. */
+  /**
+   * Starts each counter named in `help` at 0. Prometheus would miss the first increment of an unreported
+   * counter.
+   */
   constructor(help: CounterHelp = {}) {
     this.#help = help
     this.counters = new Map(Object.keys(help).map((name) => [name as CounterName, 0]))

@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** The maximum price in minor units, chosen so that the largest cart (1,000 lines of 999) totals a safe integer. */
+/**
+ * The maximum price in minor units, chosen so that the largest cart (1,000 lines of 999) totals a safe
+ * integer.
+ */
 export const priceAmountMax = 1_000_000_000
 
 /**
@@ -13,7 +16,9 @@ export const orderTotalMax = 100_000_000_000
 /** Validates a price in minor units. */
 export const priceAmountSchema = z.int().min(0).max(priceAmountMax)
 
-/** Validates a percentage from 0 to 100 as exact decimal text: at most four decimals, and no trailing zeros. */
+/**
+ * Validates a percentage from 0 to 100 as exact decimal text: at most four decimals, and no trailing zeros.
+ */
 export const percentSchema = text().regex(
   /^(?:100|(?:0|[1-9]\d?)(?:\.\d{0,3}[1-9])?)$/,
   'must be a percentage from 0 to 100 with at most four decimals, such as 8.875',

@@ -1,6 +1,8 @@
 import type { CancelTimer, Clock } from './clock.ts'
 
-/** A clock for one run of a node. Stopping it cancels all timers, so components need no shutdown of their own. */
+/**
+ * A clock for one run of a node. Stopping it cancels all timers, so components need no shutdown of their own.
+ */
 export class NodeClock implements Clock {
   readonly #clock: Clock
   readonly #timers = new Set<CancelTimer>()

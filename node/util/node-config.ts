@@ -7,7 +7,10 @@ export type NodeConfig = {
   readonly nodeUrl: string
   /** The `host:port` at which peers reach this node. */
   readonly p2p: string
-  /** Whether the node may become a voter. It is read only when the node joins; an operator can change it later. */
+  /**
+   * Whether the node may become a voter. It is read only when the node joins; an operator can change it
+   * later.
+   */
   readonly eligible: boolean
   readonly capacity: number
   /** The node's failure domain, or null if none was given. */
@@ -19,7 +22,9 @@ export type NodeConfig = {
   /** The value of `--currency`, or null without the flag. */
   readonly currency: string | null
   readonly serverSetSize: number
-  /** The number of replicas, including the home server, that must persist a cart change before the response. */
+  /**
+   * The number of replicas, including the home server, that must persist a cart change before the response.
+   */
   readonly cartAcks: number
   readonly cartSyncIntervalMs: number
   readonly orderWaitMs: number

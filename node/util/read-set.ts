@@ -1,11 +1,15 @@
 /**
- * Records what a computation reads, so that a cache can tell whether its result is still valid. It is the algorithm of
- * incremental build systems: verifying traces with early cutoff (Mokhov et al., "Build Systems à la Carte", section 4.2.2).
+ * Records what a computation reads, so that a cache can tell whether its result is still valid. It is the
+ * algorithm of incremental build systems: verifying traces with early cutoff (Mokhov et al., "Build Systems à
+ * la Carte", section 4.2.2).
  */
 
 /** A kind of data that can change, such as the products by handle. */
 export type Source<Key, Value> = {
-  /** Returns a value that changes whenever any result of `read` may have. Null while they can change at any moment. */
+  /**
+   * Returns a value that changes whenever any result of `read` may have. Null while they can change at any
+   * moment.
+   */
   readonly version: () => {} | null
   readonly read: (key: Key) => Value
   /** Reduces a result to a short value that is equal for equal results. The default is the result itself. */

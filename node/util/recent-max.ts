@@ -1,4 +1,6 @@
-/** Tracks the maximum over a sliding time window, so that an outlier is forgotten unless it is observed again. */
+/**
+ * Tracks the maximum over a sliding time window, so that an outlier is forgotten unless it is observed again.
+ */
 export class RecentMax {
   readonly #windowMs: number
   readonly #nowMs: () => number

@@ -9,7 +9,10 @@ export function getRevision(value: object): number {
   return revisions.getOrInsertComputed(value, compute)
 }
 
-/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
+/**
+ * @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in
+ * a retry
+ */
 export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
   if (expected === null) return
   const accepted = next === null ? [expected] : [expected, getRevision(next)]

@@ -1,14 +1,17 @@
 import type { Logger } from './clock.ts'
 import { LruMap } from './lru.ts'
 
-/** The most distinct log lines tracked for throttling, so that a hostile peer can't exhaust memory by varying them. */
+/**
+ * The most distinct log lines tracked for throttling, so that a hostile peer can't exhaust memory by varying
+ * them.
+ */
 const keysMax = 1_000
 
 type Fields = { readonly peer?: string; readonly [name: string]: unknown }
 
 /**
- * Rate-limits log lines that peers or clients can trigger at will. Each combination of message and key (by default the
- * peer) is logged at most once per interval.
+ * Rate-limits log lines that peers or clients can trigger at will. Each combination of message and key (by
+ * default the peer) is logged at most once per interval.
  */
 export class ThrottledLog {
   readonly #logger: Logger
@@ -23,7 +26,9 @@ export class ThrottledLog {
     this.#nowMs = nowMs
   }
 
-  /** Logs the line with a `count` of its occurrences since it was last logged, unless that was too recently. */
+  /**
+   * Logs the line with a `count` of its occurrences since it was last logged, unless that was too recently.
+   */
   log(level: 'info' | 'warn' | 'error', data: Fields, message: string, key = data.peer ?? ''): void {
     const line = this.#lines.get(message + key) ?? { count: 0, loggedAtMs: Number.NEGATIVE_INFINITY }
     const nowMs = this.#nowMs()

@@ -1,4 +1,7 @@
-/** Longest text that is normalized. No name, code or number is as long, and normalization can take quadratic time. */
+/**
+ * Longest text that is normalized. No name, code or number is as long, and normalization can take quadratic
+ * time.
+ */
 const normalizedLengthMax = 2_000
 
 /** The lowercase Latin letters that have no accent to remove, and how they are spelled in ASCII. */
@@ -14,7 +17,10 @@ export const plainSpellings: { readonly [letter: string]: string } = {
   ı: 'i',
 }
 
-/** Returns untrusted text in a Unicode normalization form (UAX #15), or unchanged if it exceeds `normalizedLengthMax`. */
+/**
+ * Returns untrusted text in a Unicode normalization form (UAX #15), or unchanged if it exceeds
+ * `normalizedLengthMax`.
+ */
 export function normalizeUnicode(text: string, form: 'NFC' | 'NFKC' | 'NFKD'): string {
   return text.length > normalizedLengthMax ? text : text.normalize(form)
 }

@@ -34,14 +34,20 @@ import { progress } from './progress.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 
-/** How long a node may take to shut down gracefully, including handing over its roles, before it is killed as hung. */
+/**
+ * How long a node may take to shut down gracefully, including handing over its roles, before it is killed as
+ * hung.
+ */
 const stopWaitMs = 30_000
 /** Timeout for replicating a leaving node's images, and again for handing off its carts. */
 const handOffWaitMs = 10 * 60_000
 
 type Target = { readonly directory: string; readonly record: ClusterRecord; readonly local: LocalNode }
 
-/** Loads the cluster in the data directory. @throws CliError if there is none, or it conflicts with the options. */
+/**
+ * Loads the cluster in the data directory.
+ * @throws CliError if there is none, or it conflicts with the options.
+ */
 export function openCluster(options: Options): { directory: string; record: ClusterRecord } {
   const directory = resolveDirectory(options.data)
   const record = readRecord(directory)
@@ -99,8 +105,8 @@ async function waitServing({ directory, record, local }: Target): Promise<void> 
 }
 
 /**
- * Waits until a remaining node serves the shop's port after a node has stopped. That is unnecessary on Linux, where all
- * nodes listen on it at once (SO_REUSEPORT).
+ * Waits until a remaining node serves the shop's port after a node has stopped. That is unnecessary on Linux,
+ * where all nodes listen on it at once (SO_REUSEPORT).
  */
 async function waitShopTakeover({ directory, record }: Target): Promise<void> {
   if (process.platform === 'linux') return
@@ -113,7 +119,10 @@ async function start({ directory, record, local }: Target): Promise<void> {
   await launch(directory, record, local)
 }
 
-/** Sends SIGTERM, then SIGCONT in case the node is paused. On timeout, kills the node (which loses no data) and throws. */
+/**
+ * Sends SIGTERM, then SIGCONT in case the node is paused. On timeout, kills the node (which loses no data)
+ * and throws.
+ */
 async function stop(local: LocalNode): Promise<void> {
   if (signalNode(local, 'SIGTERM')) {
     signalNode(local, 'SIGCONT')
@@ -122,14 +131,16 @@ async function stop(local: LocalNode): Promise<void> {
       throw new CliError(`${local.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
     }
     progress(`${local.name} stopped`)
-    // Delete the pid file, so the node shows as stopped and not as crashed. Keep it if the node was just restarted.
+    // Delete the pid file, so the node shows as stopped and not as crashed. Keep it if the node was just
+    // restarted.
     if (livePid(local) === null) rmSync(local.pidFile, { force: true })
   }
 }
 
 /**
- * Kills a node and empties its directory. If the other voters form a quorum, the cluster is told that an empty node may
- * replace this member. Otherwise the member is removed before it is killed, while its vote can still commit the removal.
+ * Kills a node and empties its directory. If the other voters form a quorum, the cluster is told that an
+ * empty node may replace this member. Otherwise the member is removed before it is killed, while its vote can
+ * still commit the removal.
  */
 async function wipe(options: Options, { directory, record, local }: Target): Promise<void> {
   const { view, nodes } = await clusterStatus(directory, record)
@@ -160,7 +171,10 @@ async function wipe(options: Options, { directory, record, local }: Target): Pro
   mkdirSync(local.directory, { mode: 0o700 })
 }
 
-/** Stops all nodes. @throws CliError if a node hangs, after stopping the others. */
+/**
+ * Stops all nodes.
+ * @throws CliError if a node hangs, after stopping the others.
+ */
 export async function down(options: Options): Promise<void> {
   const { directory, record } = openCluster(options)
   const ends = await withLock(directory, () => Promise.allSettled(listNodes(directory, record).map(stop)))
@@ -188,7 +202,9 @@ export async function add(options: Options): Promise<void> {
   await waitServing(target)
 }
 
-/** Removes a node from the cluster, waits until other members have its carts, and only then deletes its files. */
+/**
+ * Removes a node from the cluster, waits until other members have its carts, and only then deletes its files.
+ */
 async function remove(options: Options, { directory, record, local }: Target): Promise<void> {
   if (record.nodes.length === 1) throw new CliError(`${local.name} is the only node; use down, or up --fresh`)
   const ready = (await clusterStatus(directory, record)).nodes.filter(({ state }) => state === 'ready')
@@ -197,7 +213,8 @@ async function remove(options: Options, { directory, record, local }: Target): P
     throw new CliError(`no other node is ready to remove ${local.name} from the cluster`)
   const responds = (await fetchClusterStatus(local.url)) !== null
   await leave(createClient(directory, through.local), local.name, options.yes)
-  // Wait until the node has handed its carts to other members, because its directory may hold their only copy.
+  // Wait until the node has handed its carts to other members, because its directory may hold their only
+  // copy.
   if (responds && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
       `${local.name} left the cluster, but still has carts to hand off; ` +

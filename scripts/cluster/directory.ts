@@ -32,9 +32,15 @@ const recordSchema = z.object({
   nodes: z.array(positive).readonly(),
   /** The index of the next node to add. It only increases, so that a removed node's index is never reused. */
   nextIndex: positive,
-  /** True once the cluster has been bootstrapped. From then on, the launcher refuses to start it without any data. */
+  /**
+   * True once the cluster has been bootstrapped. From then on, the launcher refuses to start it without any
+   * data.
+   */
   initialised: z.boolean(),
-  /** The state of the sample shop, so that the next `up` resumes an interrupted one. `imported` has only its catalog. */
+  /**
+   * The state of the sample shop, so that the next `up` resumes an interrupted one. `imported` has only its
+   * catalog.
+   */
   sample: z.enum(['wanted', 'imported', 'loaded', 'none']),
 })
 /** The contents of cluster.json. */
@@ -49,7 +55,10 @@ const secretBytes = 32
 const ownEntry =
   /^(n\d+|n\d+\.(log|log\.1|pid)|cluster\.json(\.new)?|cluster-secret|admin-token|launcher\.lock(-journal)?)$/
 
-/** The files in which the merchant may put secrets, each for the flag `--NAME-file`. The launcher never writes or deletes them. */
+/**
+ * The files in which the merchant may put secrets, each for the flag `--NAME-file`. The launcher never writes
+ * or deletes them.
+ */
 export const merchantEntries: readonly string[] = ['smtp-url', 'stripe-key']
 
 /** Returns the paths of the cluster-wide files in a data directory. */
@@ -62,21 +71,26 @@ export function getClusterFiles(directory: string) {
   }
 }
 
-/** Returns the absolute path with symbolic links resolved, so that it can be compared with process arguments. */
+/**
+ * Returns the absolute path with symbolic links resolved, so that it can be compared with process arguments.
+ */
 export function resolveDirectory(data: string): string {
   const path = resolve(data)
   return existsSync(path) ? realpathSync(path) : path
 }
 
-/** Creates the data directory with owner-only access, unless it exists. @throws CliError if it has foreign contents. */
+/**
+ * Creates the data directory with owner-only access, unless it exists.
+ * @throws CliError if it has foreign contents.
+ */
 export function claimDirectory(directory: string): void {
   try {
     makeDirectory(directory)
   } catch (error) {
     throw new CliError(`can't create the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
-  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before it creates node
-  // directories, so if the listing has any of those, the read also finds cluster.json.
+  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before it
+  // creates node directories, so if the listing has any of those, the read also finds cluster.json.
   const entries = readdirSync(directory)
   if (readRecord(directory) !== null) return
   const foreign = entries.find((entry) => !ownEntry.test(entry) && !merchantEntries.includes(entry))
@@ -95,7 +109,10 @@ export function claimDirectory(directory: string): void {
   chmodSync(directory, 0o700)
 }
 
-/** Changes nothing. @throws StorageError if a node's data has a format that this release can't use. */
+/**
+ * Changes nothing.
+ * @throws StorageError if a node's data has a format that this release can't use.
+ */
 export function checkFormat(directory: string): void {
   if (readRecord(directory) === null) return
   for (const entry of readdirSync(directory).filter((name) => /^n\d+$/.test(name))) {
@@ -110,13 +127,17 @@ export function checkFormat(directory: string): void {
 /** Deletes the launcher's files from the data directory, and nothing else. */
 export function deleteData(directory: string): void {
   for (const entry of readdirSync(directory)) {
-    // Keep `launcher.lock`. The caller holds that lock, and deleting the file would let a second launcher take it.
+    // Keep `launcher.lock`. The caller holds that lock, and deleting the file would let a second launcher
+    // take it.
     if (!ownEntry.test(entry) || entry === 'launcher.lock') continue
     rmSync(join(directory, entry), { recursive: true, force: true })
   }
 }
 
-/** Reads cluster.json. Returns null if it does not exist. @throws CliError if it is unreadable or invalid. */
+/**
+ * Reads cluster.json. Returns null if it does not exist.
+ * @throws CliError if it is unreadable or invalid.
+ */
 export function readRecord(directory: string): ClusterRecord | null {
   const path = getClusterFiles(directory).record
   let text: string
@@ -193,7 +214,10 @@ function isEligible(record: ClusterRecord, index: number): boolean {
   return record.eligible === null || index <= record.eligible
 }
 
-/** Returns the record with `count` more nodes. @throws CliError if that exceeds `nodeIndexMax`. */
+/**
+ * Returns the record with `count` more nodes.
+ * @throws CliError if that exceeds `nodeIndexMax`.
+ */
 export function withMoreNodes(record: ClusterRecord, count: number): ClusterRecord {
   const added = Array.from({ length: count }, (_, position) => record.nextIndex + position)
   if (record.nextIndex + count - 1 > nodeIndexMax) {
@@ -231,14 +255,17 @@ export function listNodes(directory: string, record: ClusterRecord): LocalNode[]
 
 /** Returns true if any of the node's database files exists, which means that the node has run before. */
 export function hasData(node: LocalNode): boolean {
-  // If a running node's databases are deleted, it saves copies as `*.rescued` for its next start. They count as data.
+  // If a running node's databases are deleted, it saves copies as `*.rescued` for its next start. They count
+  // as data.
   const files = ['log.db', 'shop.db', 'local.db'].flatMap((file) => [file, `${file}.rescued`])
   return files.some((file) => existsSync(join(node.directory, file)))
 }
 
 /**
- * Creates the cluster keyring (one `KEYID:BASE64KEY` per line) and the admin token with owner-only access, if missing.
- * @throws CliError if a file is missing although nodes have data: running nodes would still use the lost secret.
+ * Creates the cluster keyring (one `KEYID:BASE64KEY` per line) and the admin token with owner-only access, if
+ * missing.
+ * @throws CliError if a file is missing although nodes have data: running nodes would still use the lost
+ * secret.
  */
 export function ensureSecrets(directory: string, nodes: readonly LocalNode[]): void {
   const files = getClusterFiles(directory)

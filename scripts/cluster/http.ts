@@ -2,7 +2,9 @@ import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
-/** Timeout of a health or status request. A local node responds in milliseconds, so a slower one is not ready. */
+/**
+ * Timeout of a health or status request. A local node responds in milliseconds, so a slower one is not ready.
+ */
 const requestTimeoutMs = 1_000
 
 /** Creates an admin client that connects to the node. */

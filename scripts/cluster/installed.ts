@@ -1,6 +1,7 @@
 /**
- * Exits with 0 if node_modules matches package-lock.json, otherwise 1. It compares npm's hidden lockfile, so a manual
- * install counts too. It runs before dependencies are installed, so it imports only Node.js built-ins.
+ * Exits with 0 if node_modules matches package-lock.json, otherwise 1. It compares npm's hidden lockfile, so
+ * a manual install counts too. It runs before dependencies are installed, so it imports only Node.js
+ * built-ins.
  */
 
 import { readFileSync } from 'node:fs'
@@ -8,7 +9,9 @@ import { readFileSync } from 'node:fs'
 type Package = { version?: string; integrity?: string; optional?: boolean; devOptional?: boolean }
 type Lock = { packages?: { [path: string]: Package } }
 
-/** Describes the first difference between two lockfiles, or returns null. Optional packages may be missing. */
+/**
+ * Describes the first difference between two lockfiles, or returns null. Optional packages may be missing.
+ */
 export function lockDifference(wanted: Lock, present: Lock): string | null {
   const installed = present.packages ?? {}
   const required = wanted.packages ?? {}

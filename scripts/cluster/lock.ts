@@ -4,12 +4,15 @@ import { waitUntil } from '../../cli/wait.ts'
 import { getClusterFiles } from './directory.ts'
 import { progress } from './progress.ts'
 
-/** How long to wait for another launcher to release the data directory. Starting 25 nodes can take it a minute. */
+/**
+ * How long to wait for another launcher to release the data directory. Starting 25 nodes can take it a
+ * minute.
+ */
 const lockWaitMs = 120_000
 
 /**
- * Runs `task` under an exclusive lock on the data directory. It uses SQLite's file lock, which the kernel releases if the
- * holder crashes.
+ * Runs `task` under an exclusive lock on the data directory. It uses SQLite's file lock, which the kernel
+ * releases if the holder crashes.
  * @throws CliError on timeout.
  */
 export async function withLock<T>(directory: string, task: () => Promise<T>): Promise<T> {

@@ -1,4 +1,6 @@
-/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
+/**
+ * Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status.
+ */
 
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
@@ -28,7 +30,10 @@ async function runCommand(options: Options): Promise<void> {
   }
 }
 
-/** Prints the status: as JSON after any command with `--json`, otherwise as a table after `up`, `status` and `add`. */
+/**
+ * Prints the status: as JSON after any command with `--json`, otherwise as a table after `up`, `status` and
+ * `add`.
+ */
 async function report(options: Options): Promise<void> {
   const { command } = options
   const tabular = command.kind === 'up' || command.kind === 'status' || command.kind === 'add'
@@ -61,7 +66,8 @@ async function main(): Promise<void> {
 
 function reportError(error: unknown): void {
   const { text, exitCode } = describeError(error)
-  // After a usage error, point to `--help` instead of printing the help, which would push the error off the screen.
+  // After a usage error, point to `--help` instead of printing the help, which would push the error off the
+  // screen.
   const hint = error instanceof UsageError ? '\nlaunch-cluster.sh --help lists all commands and options' : ''
   progress(`${text}${hint}`)
   process.exitCode = exitCode

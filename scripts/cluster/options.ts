@@ -1,7 +1,10 @@
 import { splitCommandLine, UsageError } from '../../node/process/command-line.ts'
 import { findIsoCurrency } from '../../node/util/currencies.ts'
 
-/** The launcher's options. usage.txt describes them, so that launch-cluster.sh can print the help without Node.js. */
+/**
+ * The launcher's options. usage.txt describes them, so that launch-cluster.sh can print the help without
+ * Node.js.
+ */
 export const flags = {
   data: { value: 'DIR' },
   'base-port': { value: 'PORT' },
@@ -43,7 +46,10 @@ export const nodeIndexMax = 200
 /** The highest allowed `--base-port`. It keeps the libp2p port of every possible node below 65536. */
 const basePortMax = 65_535 - 1000 - nodeIndexMax
 
-/** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
+/**
+ * Parses the launcher's arguments. Options may precede or follow the command.
+ * @throws UsageError
+ */
 export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
   const { values, positionals } = splitCommandLine(flags, args)
   const command = parseCommand(positionals)

@@ -5,7 +5,10 @@ import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
 
 const host = '127.0.0.1'
-/** How long to wait for a port to become free. The kernel may take a second to close a killed process's sockets. */
+/**
+ * How long to wait for a port to become free. The kernel may take a second to close a killed process's
+ * sockets.
+ */
 const releaseWaitMs = 3_000
 
 type Port = { readonly port: number; readonly use: string }

@@ -1,4 +1,7 @@
-/** Inspects and signals node processes. A pid may have been reused, so every lookup verifies the process's arguments. */
+/**
+ * Inspects and signals node processes. A pid may have been reused, so every lookup verifies the process's
+ * arguments.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -13,7 +16,9 @@ type ProcessState =
   /** Stopped by `stop` or `down`, or never started. */
   | { readonly kind: 'stopped' }
 
-/** How long to wait for SIGKILL or SIGSTOP to take effect. It is generous, in case the machine is swapping. */
+/**
+ * How long to wait for SIGKILL or SIGSTOP to take effect. It is generous, in case the machine is swapping.
+ */
 const signalWaitMs = 10_000
 
 /** Returns the state of the node's process. A pid that now belongs to another program counts as dead. */
@@ -33,7 +38,10 @@ export function livePid(node: LocalNode): number | null {
 
 type ProcessInfo = { readonly commandLine: string; readonly paused: boolean }
 
-/** Returns whether the command line is this node's. Linux's /proc separates arguments by NUL, and ps by spaces. */
+/**
+ * Returns whether the command line is this node's. Linux's /proc separates arguments by NUL, and ps by
+ * spaces.
+ */
 function isNode(commandLine: string, node: LocalNode): boolean {
   const separator = process.platform === 'linux' ? '\0' : ' '
   const needle = ['--name', node.name, '--data', node.directory].join(separator)
@@ -44,7 +52,8 @@ function readPid(node: LocalNode): number | null {
   const text = readOrNull(node.pidFile)
   if (text === null) return null
   const pid = Number(text.trim())
-  // Return 0, which matches no process, for a corrupt pid file. The node then counts as dead, not as never started.
+  // Return 0, which matches no process, for a corrupt pid file. The node then counts as dead, not as never
+  // started.
   return Number.isInteger(pid) && pid > 0 ? pid : 0
 }
 
@@ -56,7 +65,10 @@ function inspectWithProc(pid: number): ProcessInfo | null {
   return { commandLine, paused: threads.every((state) => state === 'T' || state === 't') }
 }
 
-/** Returns each thread's state letter (see `stat` in proc(5)). A process is paused only when all its threads are. */
+/**
+ * Returns each thread's state letter (see `stat` in proc(5)). A process is paused only when all its threads
+ * are.
+ */
 function threadStates(pid: number): string[] {
   let threads: string[]
   try {
@@ -115,18 +127,25 @@ export async function waitForExit(node: LocalNode, timeoutMs: number): Promise<b
   return await waitUntil(() => livePid(node) === null, timeoutMs)
 }
 
-/** Sends SIGKILL and waits for the process to exit, if there is one. @throws CliError on timeout. */
+/**
+ * Sends SIGKILL and waits for the process to exit, if there is one.
+ * @throws CliError on timeout.
+ */
 export async function killNode(node: LocalNode): Promise<void> {
   const pid = livePid(node)
   signalNode(node, 'SIGKILL')
   if (!(await waitForExit(node, signalWaitMs))) throw new CliError(`${node.name} survives SIGKILL`)
-  // Wait for every thread to exit. Until then, the kernel still routes connections to the process's listening socket.
+  // Wait for every thread to exit. Until then, the kernel still routes connections to the process's listening
+  // socket.
   const isTakenDown = (): boolean =>
     pid === null || threadStates(pid).every((state) => state === 'Z' || state === 'X')
   await waitUntil(isTakenDown, signalWaitMs)
 }
 
-/** Sends SIGSTOP and waits until every thread has stopped. @throws CliError if the node is not running. */
+/**
+ * Sends SIGSTOP and waits until every thread has stopped.
+ * @throws CliError if the node is not running.
+ */
 export async function pauseNode(node: LocalNode): Promise<void> {
   if (!signalNode(node, 'SIGSTOP')) throw new CliError(`${node.name} is not running`)
   const paused = (): boolean => processState(node).kind === 'paused'

@@ -55,7 +55,10 @@ export const sampleHome = {
   collections: ['favorites', 'living', 'kitchen', 'accessories'],
 }
 
-/** Adds the collections and the home page. Repeating it changes nothing. @throws CliError */
+/**
+ * Adds the collections and the home page. Repeating it changes nothing.
+ * @throws CliError
+ */
 export async function addSampleCollections(client: ClusterClient): Promise<void> {
   const put = async (path: string, body: object): Promise<Response> =>
     await client.write(`/api/admin/${path}`, { method: 'PUT', headers: {}, body: JSON.stringify(body) })

@@ -9,13 +9,19 @@ async function mark(client: ClusterClient, selection: object): Promise<void> {
   await client.write('/api/admin/sample', { method: 'POST', body: JSON.stringify(selection) })
 }
 
-/** Marks the products. Call it right after their import. @throws CliError */
+/**
+ * Marks the products. Call it right after their import.
+ * @throws CliError
+ */
 export async function markSampleProducts(client: ClusterClient): Promise<void> {
   const rows: { Handle: string }[] = parse(readSampleCatalog(2), { columns: true })
   await mark(client, { products: [...new Set(rows.map((row) => row.Handle))] })
 }
 
-/** Marks everything else, except settings that the merchant entered before an interrupted launch was resumed. @throws CliError */
+/**
+ * Marks everything else, except settings that the merchant entered before an interrupted launch was resumed.
+ * @throws CliError
+ */
 export async function markSampleSettings(client: ClusterClient): Promise<void> {
   const isSample = async (path: string): Promise<boolean> =>
     JSON.stringify(await client.getJson(`/api/admin/${path}`, { headers: client.adminHeaders() })).includes(

@@ -100,7 +100,10 @@ export function createSampleSettings({ currency, digits }: Omit<Money, 'amount'>
   }
 }
 
-/** Imports the sample catalog. @throws CliError */
+/**
+ * Imports the sample catalog.
+ * @throws CliError
+ */
 export async function importSampleCatalog(client: ClusterClient, currency: string): Promise<void> {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-sample-'))
   const path = join(directory.path, 'catalog.csv')
@@ -111,7 +114,11 @@ export async function importSampleCatalog(client: ClusterClient, currency: strin
   progress(`sample catalog loaded: ${created + updated + unchanged} products`)
 }
 
-/** Adds the stock, the checkout settings, the payment methods and the code, each only if the shop has none yet. @throws CliError */
+/**
+ * Adds the stock, the checkout settings, the payment methods and the code, each only if the shop has none
+ * yet.
+ * @throws CliError
+ */
 export async function addSampleCheckout(client: ClusterClient): Promise<void> {
   const admin = { headers: client.adminHeaders() }
   const list = async <Item>(path: string): Promise<Item[]> =>

@@ -4,7 +4,10 @@ import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type Local
 import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 
-/** The state of a node's process. `stopped` means on purpose or never started, and `dead` that it exited otherwise. */
+/**
+ * The state of a node's process. `stopped` means on purpose or never started, and `dead` that it exited
+ * otherwise.
+ */
 export type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
 type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 
@@ -39,8 +42,8 @@ async function nodeStatus(node: LocalNode): Promise<NodeStatus> {
 }
 
 /**
- * Picks the view with the highest term, preferring a view that knows the primary. A primary whose process is not running is
- * reported as null, even before its peers notice.
+ * Picks the view with the highest term, preferring a view that knows the primary. A primary whose process is
+ * not running is reported as null, even before its peers notice.
  */
 export function pickLatestView(nodes: readonly NodeStatus[]): Pick<ClusterStatus, 'view' | 'primary'> {
   let best: ClusterView | null = null

@@ -85,7 +85,10 @@ async function startAll(directory: string, options: Options, count: number): Pro
   return initialized
 }
 
-/** Starts the first nodes of a new cluster together, because the cluster forms only when all of them are running. */
+/**
+ * Starts the first nodes of a new cluster together, because the cluster forms only when all of them are
+ * running.
+ */
 async function bootstrap(directory: string, before: ClusterRecord, count: number): Promise<void> {
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const nodes = listNodes(directory, record)
@@ -130,7 +133,8 @@ async function waitVoters(directory: string, record: ClusterRecord): Promise<voi
   let problem = ''
   const isComplete = async (): Promise<boolean> => {
     const known = new Set<string>()
-    // Query the nodes one at a time and stop at the first incomplete or differing view, to leave the CPU to the nodes.
+    // Query the nodes one at a time and stop at the first incomplete or differing view, to leave the CPU to
+    // the nodes.
     for (const node of nodes) {
       const view = await fetchClusterView(node)
       if (view !== null) known.add(toMembershipKey(view))

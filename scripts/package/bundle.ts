@@ -1,4 +1,7 @@
-/** Bundles `souk` and its threads, and copies the files that they read. README.md has the rules for `import.meta`. */
+/**
+ * Bundles `souk` and its threads, and copies the files that they read. README.md has the rules for
+ * `import.meta`.
+ */
 
 import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
@@ -14,8 +17,8 @@ export const nativePackages = ['better-sqlite3', 'sharp']
 const packageFiles = { 'pdfkit/js/data': 'data', 'unicode-properties/data.trie': 'data.trie' }
 
 /**
- * Rewrites each use of `import.meta` in the source file `id` for a chunk in `lib/`, and adds globs for the files that it
- * reads to `assets`. Every line keeps its number.
+ * Rewrites each use of `import.meta` in the source file `id` for a chunk in `lib/`, and adds globs for the
+ * files that it reads to `assets`. Every line keeps its number.
  * @throws If a use has no rule, because it would fail only in the installed package.
  */
 function relocate(context: PluginContext, code: string, id: string, assets: Set<string>): string {
@@ -46,8 +49,8 @@ function relocate(context: PluginContext, code: string, id: string, assets: Set<
 }
 
 /**
- * Escapes all characters beyond ASCII, which the minifier leaves in tagged templates. Only `String.raw` sees the difference,
- * and Souk uses that for regular expressions, in which the escape means the same.
+ * Escapes all characters beyond ASCII, which the minifier leaves in tagged templates. Only `String.raw` sees
+ * the difference, and Souk uses that for regular expressions, in which the escape means the same.
  */
 function toAscii(code: string): string {
   return code.replaceAll(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
@@ -73,7 +76,10 @@ function toLineTable(chunk: OutputChunk, directory: string): LineTable {
   return { sources: chunk.map.sources.map((path) => relative(root, resolve(directory, path ?? ''))), lines }
 }
 
-/** Writes the bundle to `lib/` of `directory`, and its assets beside it. Returns the paths of all files that went into it. */
+/**
+ * Writes the bundle to `lib/` of `directory`, and its assets beside it. Returns the paths of all files that
+ * went into it.
+ */
 export async function writeBundle(directory: string): Promise<string[]> {
   const assets = new Set<string>()
   const lib = join(directory, 'lib')

@@ -21,7 +21,10 @@ const run = (file: string, ...args: string[]): string => execFileSync(file, args
 /** The system's libraries that `Depends` in deploy/debian/control provides. */
 const systemLibrary = /^(ld-linux.*|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic))\.so/
 
-/** Copies the Node.js in `prefix`, with its own shared libraries and licenses. @throws If it needs other libraries. */
+/**
+ * Copies the Node.js in `prefix`, with its own shared libraries and licenses.
+ * @throws If it needs other libraries.
+ */
 function copyRuntime(prefix: string, target: string): void {
   const node = join(prefix, 'bin/node')
   cpSync(node, join(target, 'bin/node'))

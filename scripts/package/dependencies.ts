@@ -19,7 +19,10 @@ export function readManifest(directory: string): Manifest {
   return JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
 }
 
-/** Returns the licenses and notices of the packages that `files` belong to. @throws If a package states no license. */
+/**
+ * Returns the licenses and notices of the packages that `files` belong to.
+ * @throws If a package states no license.
+ */
 export function formatLicenses(files: readonly string[]): string {
   const directories = new Set(
     files.flatMap((path) => /^\/.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []),
@@ -35,7 +38,10 @@ export function formatLicenses(files: readonly string[]): string {
   return `${[...new Set(sections)].toSorted().join(`\n\n${'='.repeat(80)}\n`)}\n`
 }
 
-/** Copies the native packages and their dependencies to `directory`, without C sources and other platforms' binaries. */
+/**
+ * Copies the native packages and their dependencies to `directory`, without C sources and other platforms'
+ * binaries.
+ */
 export function copyNativePackages(directory: string): void {
   const unused = new RegExp(`^(deps|src|node_modules)$|^prebuilds/(?!${process.platform}-${process.arch}\\.)`)
   const packages = new Set(nativePackages.map((name) => join(root, 'node_modules', name)))

@@ -1,4 +1,6 @@
-/** `npm run package`: builds the bundle, and from it the npm tarball and the Debian package. See README.md. */
+/**
+ * `npm run package`: builds the bundle, and from it the npm tarball and the Debian package. See README.md.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, rmSync, writeFileSync } from 'node:fs'

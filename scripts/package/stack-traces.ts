@@ -1,6 +1,7 @@
 /**
- * Makes the stack traces of the bundle name source files and lines. Every thread imports it first. `--enable-source-maps`
- * would load all maps at startup; this reads a chunk's table only when a stack trace with that chunk is read.
+ * Makes the stack traces of the bundle name source files and lines. Every thread imports it first.
+ * `--enable-source-maps` would load all maps at startup; this reads a chunk's table only when a stack trace
+ * with that chunk is read.
  */
 
 import { readFileSync } from 'node:fs'
@@ -8,7 +9,9 @@ import { readFileSync } from 'node:fs'
 /** The content of `CHUNK.js.lines`. Lines and columns count from 1. */
 export type LineTable = {
   readonly sources: readonly string[]
-  /** For each line of the chunk, its segments as `column,index in sources,source line`, separated by spaces. */
+  /**
+   * For each line of the chunk, its segments as `column,index in sources,source line`, separated by spaces.
+   */
   readonly lines: readonly string[]
 }
 

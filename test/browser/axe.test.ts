@@ -1,6 +1,6 @@
 /**
- * Accessibility checks with axe on every storefront and admin page, in light and dark mode. Console errors also fail the
- * test.
+ * Accessibility checks with axe on every storefront and admin page, in light and dark mode. Console errors
+ * also fail the test.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -106,7 +106,8 @@ describe('axe and the browser console', needs(chromium), () => {
     await fetchFrom(app, '/api/admin/collections/picks', { method: 'PUT', headers: asAdmin, json: picks })
     await publishTheme(app, { darkMode: true })
     const { quotes, webhooks } = app.node
-    // The shop's clock is fast, so the default time to pay can end before a slow machine has checked the admin.
+    // The shop's clock is fast, so the default time to pay can end before a slow machine has checked the
+    // admin.
     await quotes.update((all) => ({ ...all, payOnlineWithinMinutes: 7 * 24 * 60 }))
     await webhooks.save('books', { url: 'https://books.example/', events: ['order'], isOn: true })
     await webhooks.test('books')

@@ -1,4 +1,6 @@
-/** Launches a real browser for tests. npm installs none. Set `SOUK_CHROMIUM` for one that is not on `PATH`. */
+/**
+ * Launches a real browser for tests. npm installs none. Set `SOUK_CHROMIUM` for one that is not on `PATH`.
+ */
 
 import { existsSync } from 'node:fs'
 import { chromium as launcher, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
@@ -36,8 +38,9 @@ export async function launchBrowser(): Promise<Browser> {
 const stepTimeoutMs = 20_000
 
 /**
- * Playwright clicks as soon as an element is visible. If the page's scripts have not run by then, the browser submits the form
- * itself, and the test takes another path. Playwright retries a click that does not reach its element.
+ * Playwright clicks as soon as an element is visible. If the page's scripts have not run by then, the browser
+ * submits the form itself, and the test takes another path. Playwright retries a click that does not reach
+ * its element.
  */
 const blockPointerUntilScriptsRun = `{
   const sheet = new CSSStyleSheet()
@@ -47,8 +50,8 @@ const blockPointerUntilScriptsRun = `{
 }`
 
 /**
- * Opens a page for a new visitor. Clicks and taps wait for the scripts of each page. Keys and reads don't, so call
- * `waitForLoadState` before those.
+ * Opens a page for a new visitor. Clicks and taps wait for the scripts of each page. Keys and reads don't, so
+ * call `waitForLoadState` before those.
  */
 export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
   const context = await browser.newContext(options)
@@ -67,7 +70,9 @@ export async function openShop(browser: Browser, url: string): Promise<Page> {
 
 type Fields = { readonly [name: string]: string }
 
-/** Fills in the fields of a form by their names, after the page has loaded. It unfolds those that are folded. */
+/**
+ * Fills in the fields of a form by their names, after the page has loaded. It unfolds those that are folded.
+ */
 export async function fillIn(page: Page, form: string, fields: Fields): Promise<void> {
   for (const [name, value] of Object.entries(fields)) {
     const field = page.locator(`${form} [name=${name}]`)

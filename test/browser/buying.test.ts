@@ -1,4 +1,7 @@
-/** End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without JavaScript. */
+/**
+ * End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without
+ * JavaScript.
+ */
 
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'

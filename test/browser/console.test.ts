@@ -25,7 +25,8 @@ test(
         await sentence.filter({ hasText: 'n1 is dead' }).waitFor()
         const second = (await page.textContent('#node')) ?? ''
         expect(page.url()).toBe(cluster.url(second, '/cluster'))
-        // The heading renders before the failover script has loaded, and a paused node would never serve that script.
+        // The heading renders before the failover script has loaded, and a paused node would never serve that
+        // script.
         await page.waitForLoadState('load')
         await cluster.pause(second)
         await sentence

@@ -85,7 +85,8 @@ async function placeOrder(page: Page): Promise<void> {
     code: 'hallo10',
   })
   await page.click('#apply-code')
-  // The code takes the order below the threshold. Shipping is split like the goods: 44.91 + 2.41, and 46.44 + 2.49.
+  // The code takes the order below the threshold. Shipping is split like the goods: 44.91 + 2.41, and 46.44 +
+  // 2.49.
   const totals = [
     'Rabatt (HALLO10) −10,15 € Versand (DHL Paket) 4,90 €',
     '96,25 € inkl. 19 % MwSt. 7,56 € inkl. 7 % MwSt. 3,20 €',

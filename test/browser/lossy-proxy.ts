@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 
 /**
- * A TCP proxy that simulates a server crash: the server processes the request, then all connections close before the
- * response arrives.
+ * A TCP proxy that simulates a server crash: the server processes the request, then all connections close
+ * before the response arrives.
  */
 export class LossyProxy {
   readonly #server: Server

@@ -1,8 +1,8 @@
 // @module-tag gate
 
 /**
- * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused connection,
- * and the service worker does the rest.
+ * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused
+ * connection, and the service worker does the rest.
  */
 
 import type { Browser, Page } from 'playwright-core'

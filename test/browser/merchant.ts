@@ -7,7 +7,10 @@ import { expect } from 'vitest'
 const shots = process.env['SOUK_SHOTS']
 const widths = { phone: 360, desk: 1_280 }
 
-/** Values by the start of their label. `true` checks a checkbox or radio button, and a list takes an option's text. */
+/**
+ * Values by the start of their label. `true` checks a checkbox or radio button, and a list takes an option's
+ * text.
+ */
 type Entries = { readonly [label: string]: string | true }
 
 /** Clicks the link or button with this text, and waits for the page that it leads to. */
@@ -41,7 +44,10 @@ export async function expectText(page: Page, ...texts: string[]): Promise<void> 
   for (const text of texts) await expect.poll(read).toContain(text)
 }
 
-/** Checks that the page shows each text, and fits a phone and a desk. SOUK_SHOTS=DIR saves screenshots of both. */
+/**
+ * Checks that the page shows each text, and fits a phone and a desk. SOUK_SHOTS=DIR saves screenshots of
+ * both.
+ */
 export async function inspect(page: Page, name: string, ...texts: string[]): Promise<void> {
   await expectText(page, ...texts)
   for (const [device, width] of Object.entries(widths)) {

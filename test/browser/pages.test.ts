@@ -1,6 +1,6 @@
 /**
- * Every kind of page in a real browser against a fake cluster: no script errors, no CSP violations, and no overflow on a
- * phone. SOUK_SHOTS=DIR saves a screenshot of each page.
+ * Every kind of page in a real browser against a fake cluster: no script errors, no CSP violations, and no
+ * overflow on a phone. SOUK_SHOTS=DIR saves a screenshot of each page.
  */
 
 import { join } from 'node:path'
@@ -75,7 +75,9 @@ async function admin(page: Page): Promise<void> {
   await shot(page, 'cluster')
 }
 
-/** Asserts that the page does not scroll horizontally, which would hide buttons. Scroll containers are exempt. */
+/**
+ * Asserts that the page does not scroll horizontally, which would hide buttons. Scroll containers are exempt.
+ */
 async function checkWidth(page: Page, name: string): Promise<void> {
   const element = 'document.documentElement'
   const excess = await page.evaluate<number>(`${element}.scrollWidth - ${element}.clientWidth`)

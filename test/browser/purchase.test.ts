@@ -1,8 +1,8 @@
 // @module-tag clusters
 
 /**
- * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page, no lost input,
- * exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).
+ * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page,
+ * no lost input, exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).
  */
 
 import type { Browser, Page } from 'playwright-core'
@@ -78,8 +78,8 @@ function collectFailures(page: Page): string[] {
 }
 
 /**
- * Runs a purchase and kills a node at each step. The shopper alternately clicks after and during the kill. `isGoneAt` (0 or
- * 1) selects which comes first.
+ * Runs a purchase and kills a node at each step. The shopper alternately clicks after and during the kill.
+ * `isGoneAt` (0 or 1) selects which comes first.
  */
 async function buy(
   cluster: TestCluster,

@@ -1,4 +1,7 @@
-/** The last choice wins, whenever the responses arrive. Each test holds requests back, so none depends on timing. */
+/**
+ * The last choice wins, whenever the responses arrive. Each test holds requests back, so none depends on
+ * timing.
+ */
 
 import type { Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
@@ -35,7 +38,10 @@ const products = {
   mug: single('Mug', 500),
 }
 
-/** Holds matching requests until the returned function is called. Then `respond` decides about each one, by its position. */
+/**
+ * Holds matching requests until the returned function is called. Then `respond` decides about each one, by
+ * its position.
+ */
 async function hold(
   page: Page,
   url: RegExp,
@@ -57,7 +63,10 @@ const failAt =
   (route: Route, position: number): Promise<void> =>
     position === failing ? route.fulfill({ status: 429, body: '' }) : route.continue()
 
-/** Waits until the values (of controls) and texts (of other elements) that the selector finds are the expected ones. */
+/**
+ * Waits until the values (of controls) and texts (of other elements) that the selector finds are the expected
+ * ones.
+ */
 async function expectShown(page: Page, selector: string, expected: readonly string[]): Promise<void> {
   const script = `[...document.querySelectorAll(${JSON.stringify(selector)})]
     .map((one) => one.value ?? one.textContent)`
@@ -66,7 +75,10 @@ async function expectShown(page: Page, selector: string, expected: readonly stri
   await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
 }
 
-/** Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the CSP forbids `eval`. */
+/**
+ * Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the CSP
+ * forbids `eval`.
+ */
 async function expectTrue(page: Page, expression: string): Promise<void> {
   await expect.poll(() => page.evaluate(expression), { timeout: stepTimeoutMs }).toBe(true)
 }

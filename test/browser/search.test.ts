@@ -1,4 +1,6 @@
-/** Search suggestions and variant options in a real browser: by keyboard, on a phone, and without JavaScript. */
+/**
+ * Search suggestions and variant options in a real browser: by keyboard, on a phone, and without JavaScript.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'

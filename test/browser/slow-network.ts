@@ -1,4 +1,7 @@
-/** A SOCKS5 proxy (RFC 1928) that delays all that servers send. Unlike request interception, it also covers service workers. */
+/**
+ * A SOCKS5 proxy (RFC 1928) that delays all that servers send. Unlike request interception, it also covers
+ * service workers.
+ */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'

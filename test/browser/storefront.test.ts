@@ -1,4 +1,6 @@
-/** Extracts the storefront from docs/storefront.md, compiles it, and uses it in a browser from another origin. */
+/**
+ * Extracts the storefront from docs/storefront.md, compiles it, and uses it in a browser from another origin.
+ */
 
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,6 @@
-/** A fake provider of trackers at another site than the shop, and snippets as Google and Meta publish them. */
+/**
+ * A fake provider of trackers at another site than the shop, and snippets as Google and Meta publish them.
+ */
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -55,7 +57,9 @@ export function thirdParty() {
   return party
 }
 
-/** Returns the snippets of Google Analytics, Tag Manager and the Meta Pixel, with `origin` instead of theirs. */
+/**
+ * Returns the snippets of Google Analytics, Tag Manager and the Meta Pixel, with `origin` instead of theirs.
+ */
 export function publishedSnippets(origin: string) {
   const analytics = `<!-- Google tag (gtag.js) -->
 <script async src="${origin}/gtag/js?id=G-1"></script>

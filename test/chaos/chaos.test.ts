@@ -1,8 +1,8 @@
 // @module-tag gate
 
 /**
- * A short chaos run with real processes. Clients work while nodes are killed, paused, partitioned and wiped, and the
- * history is checked against the guarantees in ARCHITECTURE.md.
+ * A short chaos run with real processes. Clients work while nodes are killed, paused, partitioned and wiped,
+ * and the history is checked against the guarantees in ARCHITECTURE.md.
  */
 
 import { rmSync } from 'node:fs'
@@ -13,7 +13,9 @@ import { renderMarkdown } from './summary.ts'
 
 const seed = 7
 const nodes = 5
-/** Twelve seconds. With startup, healing and checking, the test takes a minute and a half on two slow cores. */
+/**
+ * Twelve seconds. With startup, healing and checking, the test takes a minute and a half on two slow cores.
+ */
 const minutes = 0.2
 const shoppers = 6
 /** Relaxes the latency limits for a busy test machine. `npm run chaos` uses those of an idle machine. */

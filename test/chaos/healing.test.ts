@@ -1,4 +1,7 @@
-/** After a partition heals, real nodes use the link at once, although TCP has backed off on their old connections. */
+/**
+ * After a partition heals, real nodes use the link at once, although TCP has backed off on their old
+ * connections.
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +20,10 @@ const isWanted = (name: AbilityName): boolean => name === 'partitions'
 const abilities = await probeAbilities(isWanted)
 /** The time within which an order is promised. */
 const commitWithinMs = 2_000
-/** Linux retransmits about 3.1 and 6.3 s after the first loss, so this cut leaves the old connections silent for 2.5 s more. */
+/**
+ * Linux retransmits about 3.1 and 6.3 s after the first loss, so this cut leaves the old connections silent
+ * for 2.5 s more.
+ */
 const cutMs = 3_800
 
 test(

@@ -1,6 +1,6 @@
 /**
- * The history of a run as JSON Lines, as in Jepsen: every request with its call and return time, the faults, the nodes'
- * states and the final state. It is the checkers' only input.
+ * The history of a run as JSON Lines, as in Jepsen: every request with its call and return time, the faults,
+ * the nodes' states and the final state. It is the checkers' only input.
  */
 
 import type { BookedDocument, Books } from '../sim/checkers/books.ts'
@@ -8,7 +8,10 @@ import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 import type { ScenarioRecord } from './checkers/scenarios.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
 
-/** `fail` means that the request had no effect (such as a 503), `unknown` that it may have had one (such as a 504). */
+/**
+ * `fail` means that the request had no effect (such as a 503), `unknown` that it may have had one (such as a
+ * 504).
+ */
 export type Outcome = 'ok' | 'fail' | 'unknown'
 
 export const cartChangeKinds = ['cart.add', 'cart.set', 'cart.remove', 'cart.clear'] as const
@@ -68,7 +71,10 @@ export type OrderSeen = {
   readonly lines: readonly Line[]
   readonly total: number
 }
-/** `version` is the catalog version of the product's last change. `amount` is its price, unique to that change. */
+/**
+ * `version` is the catalog version of the product's last change. `amount` is its price, unique to that
+ * change.
+ */
 export type ProductSeen = { readonly handle: string; readonly version: number; readonly amount: number }
 
 /** The parts of a request that the checkers need. */
@@ -129,7 +135,10 @@ export type Attempt = {
   readonly output: RecordedResponse
 }
 
-/** A `live` node is fully available. A `draining` or `full` node serves reads, but server sets cannot rely on it. */
+/**
+ * A `live` node is fully available. A `draining` or `full` node serves reads, but server sets cannot rely on
+ * it.
+ */
 export type NodeCondition =
   | 'live'
   | 'draining'
@@ -194,8 +203,8 @@ type ExitLine = {
   readonly atMs: number
 }
 /**
- * A period of CPU starvation that ended at this time, in the test process or in the most delayed node. Slow responses
- * during it are not counted against the cluster.
+ * A period of CPU starvation that ended at this time, in the test process or in the most delayed node. Slow
+ * responses during it are not counted against the cluster.
  */
 type StallLine = {
   readonly type: 'stall'

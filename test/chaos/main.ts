@@ -1,7 +1,7 @@
 /**
- * `npm run chaos -- --nodes 5 --minutes 10 --seed S` runs real processes under faults and checks the guarantees. Exits with
- * 1 on a violation or if the run tested too little, and otherwise with 3 if it is inconclusive on latency.
- * It then keeps the history, logs and summary.
+ * `npm run chaos -- --nodes 5 --minutes 10 --seed S` runs real processes under faults and checks the
+ * guarantees. Exits with 1 on a violation or if the run tested too little, and otherwise with 3 if it is
+ * inconclusive on latency. It then keeps the history, logs and summary.
  */
 
 import { readFileSync, rmSync } from 'node:fs'

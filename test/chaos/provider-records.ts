@@ -1,4 +1,7 @@
-/** What Stripe and the SMTP server hold at the end of a run, next to the shop's orders. Amounts are in minor units. */
+/**
+ * What Stripe and the SMTP server hold at the end of a run, next to the shop's orders. Amounts are in minor
+ * units.
+ */
 
 /** An entry of an order's history. `reference` is empty if it has none. */
 export type LedgerEntry = {

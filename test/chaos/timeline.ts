@@ -104,13 +104,19 @@ export class Timeline {
     return voters.length > 0 && hasClique(up, needed, (one, other) => !cut.has(`${one} ${other}`))
   }
 
-  /** Returns since when a majority has existed with no change to nodes or links, or null if there is no majority. */
+  /**
+   * Returns since when a majority has existed with no change to nodes or links, or null if there is no
+   * majority.
+   */
   stableMajoritySince(atMs: number): number | null {
     if (!this.hasMajorityAt(atMs)) return null
     return this.changesMs.findLast((changeMs) => changeMs <= atMs) ?? 0
   }
 
-  /** Whether a running node was unresponsive during the interval: paused, cut off, or with a failing or full disk. */
+  /**
+   * Whether a running node was unresponsive during the interval: paused, cut off, or with a failing or full
+   * disk.
+   */
   wasDisturbed(fromMs: number, toMs: number): boolean {
     const silent: ReadonlySet<NodeCondition> = new Set(['paused', 'failing', 'full'])
     if (this.#listMoments(fromMs, toMs).some((atMs) => this.cutsAt(atMs).length > 0)) return true

@@ -29,7 +29,10 @@ type Node = { readonly url: string; readonly requests: string[]; readonly stop: 
 const healthy = { troubles: [], sentence: 'The cluster is healthy.', remedy: null }
 let names = 0
 
-/** Starts a stub node that lists `others` as members, and passes every request except `/api/cluster` to the handler. */
+/**
+ * Starts a stub node that lists `others` as members, and passes every request except `/api/cluster` to the
+ * handler.
+ */
 async function node(
   answering: Handler,
   others: readonly Node[] = [],

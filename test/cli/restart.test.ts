@@ -1,4 +1,6 @@
-/** How `souk restart` judges a start. The Debian package goes back to the previous release whenever it fails. */
+/**
+ * How `souk restart` judges a start. The Debian package goes back to the previous release whenever it fails.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

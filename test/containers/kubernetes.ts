@@ -14,7 +14,10 @@ import { checkOrders, importCatalog, publicAddress, root, waitForOrders, waitUnt
 const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
 const section = /^### Kubernetes\n[^]*?^### /m.exec(guide)?.[0] ?? ''
 
-/** Runs the guide's line that starts with `start`. @throws If there is none, or it fails or warns. */
+/**
+ * Runs the guide's line that starts with `start`.
+ * @throws If there is none, or it fails or warns.
+ */
 async function follow(start: string): Promise<void> {
   const line = section.split('\n').find((text) => text.startsWith(start))
   assert(line !== undefined, `the guide has no command ${start}`)

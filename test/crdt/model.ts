@@ -1,6 +1,6 @@
 /**
- * The reference model of a cart: a plain set of operations, merged by union and never compacted. The real document must
- * show the same contents after every step. Shares no code with it.
+ * The reference model of a cart: a plain set of operations, merged by union and never compacted. The real
+ * document must show the same contents after every step. Shares no code with it.
  */
 
 import type { OrderId, VariantId, Tag } from '../../node/util/ids.ts'

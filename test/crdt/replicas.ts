@@ -1,6 +1,7 @@
 /**
- * Simulates replicas of an account's cart and a guest's cart, an order log, and a network that retains every message, so
- * that random delivery covers loss, duplication and reordering. Each step is checked against the model.
+ * Simulates replicas of an account's cart and a guest's cart, an order log, and a network that retains every
+ * message, so that random delivery covers loss, duplication and reordering. Each step is checked against the
+ * model.
  */
 
 import { strict as assert } from 'node:assert'
@@ -288,7 +289,10 @@ export class CartSimulation {
     }
   }
 
-  /** Checks that equal replicas stay equal when each records the outcome, which is why outcomes are not replicated. */
+  /**
+   * Checks that equal replicas stay equal when each records the outcome, which is why outcomes are not
+   * replicated.
+   */
   private recordOutcome(
     { doc }: Replica,
     record: (doc: CartDocument) => Uint8Array | null,

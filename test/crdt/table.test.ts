@@ -1,6 +1,6 @@
 /**
- * Concurrent changes of one cart on two home servers. Each case runs with both orders of the Yjs client ids, and with
- * neither, either or both replicas compacted before the merge.
+ * Concurrent changes of one cart on two home servers. Each case runs with both orders of the Yjs client ids,
+ * and with neither, either or both replicas compacted before the merge.
  */
 
 import { strict as assert } from 'node:assert'
@@ -65,8 +65,8 @@ class Node {
 }
 
 /**
- * Defines a case: two nodes start from `begin`, diverge, merge, and must show the expected lines. `after` may then record
- * outcomes.
+ * Defines a case: two nodes start from `begin`, diverge, merge, and must show the expected lines. `after` may
+ * then record outcomes.
  */
 function row(
   name: string,

@@ -213,8 +213,8 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
 const raised = new Map<Rule, Readings>()
 
 /**
- * Builds a promtool test that extrapolates two scrapes over 15 minutes: counters keep their rate, and gauges keep their
- * last value.
+ * Builds a promtool test that extrapolates two scrapes over 15 minutes: counters keep their rate, and gauges
+ * keep their last value.
  */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
   const series = parseSelectors(expr).map((selector) => {

@@ -1,4 +1,6 @@
-/** A minimal Prometheus for the alert tests: parses metrics, and evaluates simple conditions on two scrapes. */
+/**
+ * A minimal Prometheus for the alert tests: parses metrics, and evaluates simple conditions on two scrapes.
+ */
 export type Series = {
   readonly name: string
   readonly labels: { readonly [name: string]: string }

@@ -1,6 +1,7 @@
 /**
- * Golden tests of the wire, log and disk formats. A rename must never change these files. After an intended change, run
- * `npm run vitest -- test/formats --update`. `frozen.test.ts` then checks the change against the releases.
+ * Golden tests of the wire, log and disk formats. A rename must never change these files. After an intended
+ * change, run `npm run vitest -- test/formats --update`. `frozen.test.ts` then checks the change against the
+ * releases.
  */
 
 import { hash } from 'node:crypto'
@@ -60,7 +61,10 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
   return Object.entries(schemas).map(([name, schema]) => [name, toJsonSchema(schema)])
 }
 
-/** Returns the settings that the product's files export. @throws If a file keeps one to itself. */
+/**
+ * Returns the settings that the product's files export.
+ * @throws If a file keeps one to itself.
+ */
 async function findSettings(): Promise<Setting<unknown>[]> {
   // No other file imports these, and knip does not follow a computed import.
   const settings = new Set<Setting<unknown>>([

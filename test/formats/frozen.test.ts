@@ -1,4 +1,7 @@
-/** Compares the golden files with those of the releases, so that `--update` can't accept a change that breaks one. */
+/**
+ * Compares the golden files with those of the releases, so that `--update` can't accept a change that breaks
+ * one.
+ */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +27,9 @@ function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null
 }
 
-/** The paths in a JSON Schema at which it may grow. New properties are optional, because `required` may not. */
+/**
+ * The paths in a JSON Schema at which it may grow. New properties are optional, because `required` may not.
+ */
 const growth = {
   none: /(?!)/,
   fields: /\.properties(\.code\.enum)?$/,

@@ -1,4 +1,6 @@
-/** The releases, and what each has frozen. CHANGELOG.md names their commits, and the history has their files. */
+/**
+ * The releases, and what each has frozen. CHANGELOG.md names their commits, and the history has their files.
+ */
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'

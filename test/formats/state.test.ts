@@ -1,4 +1,7 @@
-/** Voters of two releases compare their state digests and their rows, so the same log must produce the same bytes. */
+/**
+ * Voters of two releases compare their state digests and their rows, so the same log must produce the same
+ * bytes.
+ */
 
 import { expect, test } from 'vitest'
 import { computeStateDigest } from '../../node/core/state/state-digest.ts'

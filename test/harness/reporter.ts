@@ -1,6 +1,6 @@
 /**
- * The output of a test run: failures in full, one line per project, how to replay a failure, what was skipped, and the
- * slowest files.
+ * The output of a test run: failures in full, one line per project, how to replay a failure, what was
+ * skipped, and the slowest files.
  */
 
 import {
@@ -74,7 +74,10 @@ export class Reporter extends DefaultReporter {
   }
 }
 
-/** Lists the files that took longest, with their tests and hooks. Imports are left out, because files share them. */
+/**
+ * Lists the files that took longest, with their tests and hooks. Imports are left out, because files share
+ * them.
+ */
 function formatSlowest(modules: readonly TestModule[]): string {
   const lines = modules
     .map((module) => ({ file: module.relativeModuleId, durationMs: module.diagnostic().duration }))

@@ -1,13 +1,16 @@
 /**
- * What tests need beyond `npm ci`. A missing program fails the test in CI. Elsewhere the test is skipped, and the
- * reporter ends the run with a line that names the program and how to install it.
+ * What tests need beyond `npm ci`. A missing program fails the test in CI. Elsewhere the test is skipped, and
+ * the reporter ends the run with a line that names the program and how to install it.
  */
 
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
-/** Where `scripts/install-s3-servers` puts its programs. It comes first, because Debian's rclone has no S3 server. */
+/**
+ * Where `scripts/install-s3-servers` puts its programs. It comes first, because Debian's rclone has no S3
+ * server.
+ */
 const s3Servers = join(homedir(), '.cache/souk/s3-servers/bin')
 // Debian installs nginx, haproxy and nft in /usr/sbin, outside the PATH of users other than root.
 process.env['PATH'] = [s3Servers, process.env['PATH'], '/usr/sbin'].join(delimiter)
@@ -16,7 +19,10 @@ process.env['PATH'] = [s3Servers, process.env['PATH'], '/usr/sbin'].join(delimit
 export type Requirement = {
   readonly name: string
   readonly isMet: boolean
-  /** How to meet the requirement, usually a command. Null if it needs another platform; CI then skips the test too. */
+  /**
+   * How to meet the requirement, usually a command. Null if it needs another platform; CI then skips the test
+   * too.
+   */
   readonly remedy: string | null
 }
 

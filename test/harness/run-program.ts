@@ -8,7 +8,8 @@ export type Outcome = { readonly code: number; readonly stdout: string; readonly
 /**
  * Runs a program to completion without blocking the event loop. The caller checks the exit code.
  *
- * @throws If the program fails to start or is killed by a signal, so that empty output is never mistaken for success.
+ * @throws If the program fails to start or is killed by a signal, so that empty output is never mistaken for
+ * success.
  */
 export async function runProgram(
   file: string,

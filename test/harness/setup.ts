@@ -1,4 +1,7 @@
-/** Runs before each test file: gives property tests their seed and number of cases, and skips the tests of other tiers. */
+/**
+ * Runs before each test file: gives property tests their seed and number of cases, and skips the tests of
+ * other tiers.
+ */
 
 import fc from 'fast-check'
 import { beforeEach } from 'vitest'

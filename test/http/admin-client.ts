@@ -51,8 +51,8 @@ function plain(raw: string): string {
 }
 
 /**
- * Returns the fields that a browser would submit for the form of class `name`: entities decoded, CRLF in text areas, only
- * checked boxes.
+ * Returns the fields that a browser would submit for the form of class `name`: entities decoded, CRLF in text
+ * areas, only checked boxes.
  */
 export function readFormFields(text: string, name: string): { [name: string]: string } {
   const form = new RegExp(`<form[^>]*class="${name}"[\\s\\S]*?</form>`).exec(text)?.[0] ?? ''

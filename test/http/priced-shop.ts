@@ -17,8 +17,8 @@ export const contact = {
 }
 
 /**
- * Starts a shop with one order: two lamps and a shirt, less 10%, with $5 untaxed shipping and 10% tax. That is $310.89. Eight
- * lamps are left in stock.
+ * Starts a shop with one order: two lamps and a shirt, less 10%, with $5 untaxed shipping and 10% tax. That
+ * is $310.89. Eight lamps are left in stock.
  */
 export async function startPricedShop(options?: ShopOptions) {
   const shop = await stockedShop(options)

@@ -1,4 +1,6 @@
-/** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
+/**
+ * Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time.
+ */
 
 import { html } from 'hono/html'
 import { describe, expect, test } from 'vitest'

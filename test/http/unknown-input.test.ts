@@ -1,4 +1,7 @@
-/** The API refuses input that it would otherwise ignore. The first tests walk all operations of the OpenAPI document. */
+/**
+ * The API refuses input that it would otherwise ignore. The first tests walk all operations of the OpenAPI
+ * document.
+ */
 
 import { expect, test } from 'vitest'
 import {

@@ -1,6 +1,6 @@
 /**
- * A shopper who changes a cart through random nodes or a load balancer, and compares each response with a model. Every
- * acknowledged change must survive node failures (guarantee P5).
+ * A shopper who changes a cart through random nodes or a load balancer, and compares each response with a
+ * model. Every acknowledged change must survive node failures (guarantee P5).
  */
 
 import assert from 'node:assert/strict'
@@ -19,7 +19,10 @@ type BusyShopperOptions = {
   readonly isStrict: boolean
   /** Sends the session in a cookie, like a browser, instead of the Authorization header. */
   readonly byCookie?: boolean
-  /** The pause between changes, which leaves CPU time for the nodes. It grows up to fourfold while responses are slow. */
+  /**
+   * The pause between changes, which leaves CPU time for the nodes. It grows up to fourfold while responses
+   * are slow.
+   */
   readonly pauseMs: number
 }
 
@@ -36,8 +39,8 @@ type Order = { id: string; number: string | null; status: string; lines: { sku: 
 const retryForMs = 30_000
 
 /**
- * Waits before a retry, longer with each attempt. At a fixed short interval, 200 waiting shoppers would send 50 times their
- * usual load, and keep a slow machine from ever recovering.
+ * Waits before a retry, longer with each attempt. At a fixed short interval, 200 waiting shoppers would send
+ * 50 times their usual load, and keep a slow machine from ever recovering.
  */
 function backOff(attempt: number): Promise<void> {
   return sleep(Math.min(20 * 2 ** attempt, 1_000))
@@ -50,7 +53,10 @@ export class BusyShopper {
   home = ''
   /** The number of acknowledged changes. */
   changes = 0
-  /** The number of responses marked incomplete, because a new home server missed its read quorum for two seconds. */
+  /**
+   * The number of responses marked incomplete, because a new home server missed its read quorum for two
+   * seconds.
+   */
   incomplete = 0
   readonly statuses = new Set<number>()
   #addresses: readonly WebClient[]

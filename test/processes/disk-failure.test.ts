@@ -2,8 +2,8 @@
 // @module-tag end-to-end
 
 /**
- * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure is real:
- * `ulimit -f` makes writes fail, which SQLite reports as an I/O error.
+ * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure
+ * is real: `ulimit -f` makes writes fail, which SQLite reports as an I/O error.
  */
 
 import { spawn } from 'node:child_process'

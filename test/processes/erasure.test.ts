@@ -1,4 +1,7 @@
-/** An erased e-mail disappears from every file of every member, even in an idle shop and on a member that was down. */
+/**
+ * An erased e-mail disappears from every file of every member, even in an idle shop and on a member that was
+ * down.
+ */
 
 import { copyFileSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

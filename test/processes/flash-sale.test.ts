@@ -1,6 +1,9 @@
 // @module-tag load
 
-/** Many shoppers at three nodes want the last units, or the last uses of a code, while the primary is killed (P17, P18). */
+/**
+ * Many shoppers at three nodes want the last units, or the last uses of a code, while the primary is killed
+ * (P17, P18).
+ */
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
@@ -11,7 +14,10 @@ import { ApiShopper, quantities } from './shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const limit = 10
-/** An election on a busy machine can outlast the default of five seconds, after which an order is reported as pending. */
+/**
+ * An election on a busy machine can outlast the default of five seconds, after which an order is reported as
+ * pending.
+ */
 const env = { SOUK_ORDER_WAIT: '8s' }
 
 async function administer(api: ApiClient, method: string, path: string, json?: object): Promise<ApiResponse> {
@@ -32,10 +38,16 @@ async function fillCarts(api: ApiClient, count: number, sku: string): Promise<Ap
   return shoppers
 }
 
-/** The load shedder's response. A slow machine sends it for the last requests of a burst, before it has read them. */
+/**
+ * The load shedder's response. A slow machine sends it for the last requests of a burst, before it has read
+ * them.
+ */
 const shedDetail = 'this server is overloaded; nothing was changed'
 
-/** Sends an order once. Only if the connection breaks or the node sheds it, it goes to the next node with the same key. */
+/**
+ * Sends an order once. Only if the connection breaks or the node sheds it, it goes to the next node with the
+ * same key.
+ */
 async function order(shopper: ApiShopper, first: number, json: object): Promise<string> {
   const request = { method: 'POST', key: randomUUID(), json }
   for (let attempt = 0; ; attempt += 1) {
@@ -50,7 +62,10 @@ async function order(shopper: ApiShopper, first: number, json: object): Promise<
   }
 }
 
-/** Lets all shoppers order at once, and kills the primary at the first response. Returns each shopper's outcome. */
+/**
+ * Lets all shoppers order at once, and kills the primary at the first response. Returns each shopper's
+ * outcome.
+ */
 async function rush(cluster: TestCluster, shoppers: readonly ApiShopper[], json: object): Promise<string[]> {
   const primary = await waitForPrimary(cluster, nodes)
   const outcomes = shoppers.map((shopper, number) => order(shopper, number, json))
@@ -62,7 +77,10 @@ async function rush(cluster: TestCluster, shoppers: readonly ApiShopper[], json:
   return all
 }
 
-/** Expects that `limit` shoppers have an order at every voter, and that all others got `refusal` and still have their cart. */
+/**
+ * Expects that `limit` shoppers have an order at every voter, and that all others got `refusal` and still
+ * have their cart.
+ */
 async function expectWinners(
   cluster: TestCluster,
   shoppers: readonly ApiShopper[],

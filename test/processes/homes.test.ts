@@ -108,8 +108,9 @@ describe('home servers', () => {
           const users = [...all, ...idle].filter(({ home }) => home === node).length
           return { users, loadPercent: 0, capacity: 1 }
         }
-        // Only active users are rebalanced, so the idle ones return. A member that rebalances ends at most 2 users above
-        // the node. The other may not start, and stays at most 20 above it. So the node gets at least 19 of the 79 users.
+        // Only active users are rebalanced, so the idle ones return. A member that rebalances ends at most 2
+        // users above the node. The other may not start, and stays at most 20 above it. So the node gets at
+        // least 19 of the 79 users.
         await until(
           `${leaving} has its share of the users again`,
           async () => {

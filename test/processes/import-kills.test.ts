@@ -1,6 +1,6 @@
 /**
- * Kills the primary during an import, and then the node that reads the file. The import continues or is retried at another
- * node, and every node ends up with each product exactly once.
+ * Kills the primary during an import, and then the node that reads the file. The import continues or is
+ * retried at another node, and every node ends up with each product exactly once.
  */
 
 import { expect, test } from 'vitest'

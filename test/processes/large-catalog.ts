@@ -1,4 +1,7 @@
-/** Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a minute. */
+/**
+ * Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a
+ * minute.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { commandVersion, type Command } from '../../node/core/log/commands.ts'
@@ -17,7 +20,10 @@ const words = (
 ).split(' ')
 const word = (number: number): string => words[number % words.length] as string
 
-/** Returns a product of a realistic 800 bytes. Its varying digits keep it from compressing unrealistically well. */
+/**
+ * Returns a product of a realistic 800 bytes. Its varying digits keep it from compressing unrealistically
+ * well.
+ */
 function change(number: number): ProductChange {
   const scattered = (number * 2_654_435_761) % 4_294_967_296
   const title = `${word(number)} ${word(scattered)} lamp ${number}`

@@ -1,4 +1,7 @@
-/** A node that lost its disk must not bootstrap a second cluster while the others are down. An operator readmits it. */
+/**
+ * A node that lost its disk must not bootstrap a second cluster while the others are down. An operator
+ * readmits it.
+ */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

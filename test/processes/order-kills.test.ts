@@ -1,6 +1,7 @@
 /**
- * Repeatedly kills the home server and the primary together while orders are placed (guarantees P2, P3, P4). Every accepted
- * order must exist exactly once on every voter, and every added item must be sold or still in its cart.
+ * Repeatedly kills the home server and the primary together while orders are placed (guarantees P2, P3, P4).
+ * Every accepted order must exist exactly once on every voter, and every added item must be sold or still in
+ * its cart.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -71,7 +72,9 @@ class Ledger {
   }
 }
 
-/** Kills the home server and the primary at once with SIGKILL, waits for orders to resume, and restarts both. */
+/**
+ * Kills the home server and the primary at once with SIGKILL, waits for orders to resume, and restarts both.
+ */
 async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: ApiShopper): Promise<void> {
   const primary = await waitForPrimary(cluster, nodes)
   const home = (await shopper.cart()).home.node

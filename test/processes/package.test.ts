@@ -1,4 +1,7 @@
-/** Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and lazy modules. */
+/**
+ * Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and
+ * lazy modules.
+ */
 
 import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'

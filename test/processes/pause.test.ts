@@ -1,6 +1,6 @@
 /**
- * A primary is paused with SIGSTOP while requests are in flight. After it resumes, it must not serve any of them from stale
- * state (guarantees P1, P4).
+ * A primary is paused with SIGSTOP while requests are in flight. After it resumes, it must not serve any of
+ * them from stale state (guarantees P1, P4).
  */
 
 import { randomUUID } from 'node:crypto'

@@ -14,7 +14,10 @@ import { linux, needs, program } from '../harness/requirements.ts'
 const root = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
 const services = ['cleanup', 'rewrite:trivial-rewrite', 'tlsmgr', 'proxymap', 'anvil']
 
-/** Starts a Postfix that only queues. It requires TLS, has a certificate for another name, and refuses an address in EHLO. */
+/**
+ * Starts a Postfix that only queues. It requires TLS, has a certificate for another name, and refuses an
+ * address in EHLO.
+ */
 async function startPostfix(): Promise<number> {
   const ports = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-postfix-'))

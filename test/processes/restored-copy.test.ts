@@ -50,8 +50,8 @@ function copy(cluster: TestCluster, node: string): void {
 }
 
 /**
- * With the orders only on n1, a stale n2 and a lagging n3: asserts that no order is placed until n1 returns, and that none
- * is lost. Returns the next order number.
+ * With the orders only on n1, a stale n2 and a lagging n3: asserts that no order is placed until n1 returns,
+ * and that none is lost. Returns the next order number.
  */
 async function expectNoOrderLost(
   cluster: TestCluster,

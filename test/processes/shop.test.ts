@@ -28,8 +28,8 @@ async function someSkus(cluster: TestCluster, node: string): Promise<string[]> {
 }
 
 /**
- * Imports, shops through every node, kills the home server and the primary, restarts them, and checks for lost or duplicate
- * data.
+ * Imports, shops through every node, kills the home server and the primary, restarts them, and checks for
+ * lost or duplicate data.
  */
 async function runScenario(cluster: TestCluster, nodes: readonly string[], together: boolean): Promise<void> {
   await importSample(cluster, nodes.at(-1) as string)

@@ -19,8 +19,8 @@ async function installed(cluster: TestCluster, node: string): Promise<number> {
 }
 
 /**
- * Starts changing products continuously. The returned function stops that and resolves with the number of acknowledged
- * changes.
+ * Starts changing products continuously. The returned function stops that and resolves with the number of
+ * acknowledged changes.
  */
 function writer(cluster: TestCluster): () => Promise<number> {
   let ended = false
@@ -39,8 +39,8 @@ function writer(cluster: TestCluster): () => Promise<number> {
     return number
   }
   const running = run()
-  // The stop function rethrows errors. If the test fails earlier, closing the cluster must not cause an unhandled
-  // rejection.
+  // The stop function rethrows errors. If the test fails earlier, closing the cluster must not cause an
+  // unhandled rejection.
   running.catch(() => undefined)
   return async () => {
     ended = true

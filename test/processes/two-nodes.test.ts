@@ -1,4 +1,7 @@
-/** In a two-node cluster both nodes store every order, so either disk may be lost, but neither node takes orders alone. */
+/**
+ * In a two-node cluster both nodes store every order, so either disk may be lost, but neither node takes
+ * orders alone.
+ */
 
 import { expect, test } from 'vitest'
 import { until, withCluster } from '../fixtures/real-cluster.ts'

@@ -1,4 +1,7 @@
-/** `npm run hosts -- [FILE...]`: starts empty hosts with these files in the home directory, to try the guide by hand. */
+/**
+ * `npm run hosts -- [FILE...]`: starts empty hosts with these files in the home directory, to try the guide
+ * by hand.
+ */
 
 import { cpSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'

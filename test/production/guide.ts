@@ -6,7 +6,10 @@ import { readFileSync } from 'node:fs'
 const sections = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8').split(/^## /m)
 const unread = new Set(sections.filter((section) => section.includes('```sh')))
 
-/** Returns the code blocks below a heading, with their placeholders replaced. @throws If there is none. */
+/**
+ * Returns the code blocks below a heading, with their placeholders replaced.
+ * @throws If there is none.
+ */
 export function readBlocks(heading: string, placeholders: Record<string, string>, language = 'sh'): string {
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
   const blocks = [...section.matchAll(/^```(\w+)\n([^]*?)^```/gm)].filter(([, found]) => found === language)

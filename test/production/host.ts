@@ -93,7 +93,10 @@ export class Host {
     )
   }
 
-  /** Runs a script as `admin` in a login shell, and returns its output. @throws If a command fails. */
+  /**
+   * Runs a script as `admin` in a login shell, and returns its output.
+   * @throws If a command fails.
+   */
   run(script: string): Promise<string> {
     return sh(`./${this.name} "$1"`, script)
   }

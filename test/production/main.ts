@@ -1,4 +1,7 @@
-/** `npm run test:production`: follows docs/production.md on three hosts, and breaks them. Each step builds on the last. */
+/**
+ * `npm run test:production`: follows docs/production.md on three hosts, and breaks them. Each step builds on
+ * the last.
+ */
 
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -121,7 +124,10 @@ async function readRunningVersion(host: Host): Promise<string | undefined> {
   return /"version":"([^"]+)"/.exec(log)?.[1]
 }
 
-/** Returns the confirmed purchases that have no order. @throws If a purchase has two. */
+/**
+ * Returns the confirmed purchases that have no order.
+ * @throws If a purchase has two.
+ */
 async function listLostPurchases(host = a): Promise<string[]> {
   const lines = await host.run('sudo souk export orders --format jsonl')
   const emails = lines.split('\n').flatMap((line) => /"email":"([^"]+)"/.exec(line)?.[1] ?? [])

@@ -5,7 +5,10 @@ import { openSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgram } from '../harness/run-program.ts'
 
-/** Returns a value that `isolate` has set. @throws Outside of it, where these files would change the machine's network. */
+/**
+ * Returns a value that `isolate` has set.
+ * @throws Outside of it, where these files would change the machine's network.
+ */
 export function readSetting(name: 'IMAGE' | 'DIRECTORY' | 'CGROUP' | 'PID'): string {
   const value = process.env[`HOSTS_${name}`]
   if (value === undefined) throw new Error('run this with npm run test:production, test:containers or hosts')
@@ -15,7 +18,10 @@ export function readSetting(name: 'IMAGE' | 'DIRECTORY' | 'CGROUP' | 'PID'): str
 /** The directory of this run, in which all scripts start. It is deleted at the end. */
 export const directory = readSetting('DIRECTORY')
 
-/** Runs a shell script with arguments, and returns its stdout and stderr. @throws If a command fails. */
+/**
+ * Runs a shell script with arguments, and returns its stdout and stderr.
+ * @throws If a command fails.
+ */
 export async function sh(script: string, ...args: string[]): Promise<string> {
   const { code, stdout } = await runProgram('sh', ['-ec', `exec 2>&1\n${script}`, 'sh', ...args], {
     cwd: directory,

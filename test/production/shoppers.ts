@@ -128,7 +128,10 @@ export async function placeOrder(base: string, signal = AbortSignal.timeout(pati
   return email
 }
 
-/** Places one order after the other through the API while `task` runs. Returns the longest time without an order. */
+/**
+ * Places one order after the other through the API while `task` runs. Returns the longest time without an
+ * order.
+ */
 export async function orderDuring(task: () => Promise<unknown>, base = shop): Promise<number> {
   const controller = new AbortController()
   const { signal } = controller

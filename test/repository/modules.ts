@@ -11,7 +11,9 @@ type Layer = {
   readonly path: string
   /** The npm packages that the layer may import, besides zod. */
   readonly packages?: RegExp
-  /** Whether the layer may import Node's built-in modules. All others may use only the hashing of node:crypto. */
+  /**
+   * Whether the layer may import Node's built-in modules. All others may use only the hashing of node:crypto.
+   */
   readonly usesNode?: true
 }
 
@@ -32,7 +34,10 @@ const moduleLayers = application.modules
   .toReversed()
   .map(({ name }): Layer => ({ path: findFolder(name), ...moduleExtras[name] }))
 
-/** From top to bottom. A layer imports only from itself and from layers below it. Tests, scripts and benchmarks are exempt. */
+/**
+ * From top to bottom. A layer imports only from itself and from layers below it. Tests, scripts and
+ * benchmarks are exempt.
+ */
 const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
   { path: 'node/main.ts', packages: /./, usesNode: true },
@@ -74,7 +79,10 @@ function listNeeds({ needs = [] }: Module): string[] {
   return needs.flatMap((needed) => [needed.name, ...listNeeds(needed)])
 }
 
-/** Maps the folder of each shop module to the module folders that it may import: its own, and its transitive `needs`. */
+/**
+ * Maps the folder of each shop module to the module folders that it may import: its own, and its transitive
+ * `needs`.
+ */
 const moduleImports = new Map(
   application.modules.map((module) => [
     findFolder(module.name),
@@ -92,8 +100,9 @@ const baseValues = /^(node\/(util\/.+|core\/cluster\/(member|user-events))|crdt\
 const values = new Map<string, boolean>()
 
 /**
- * Whether a file has only types, schemas and functions of values, so that http/ and pure files may import it. A file of a shop
- * module does if it has no class, and loads only zod, hashing and other such files. That excludes services, tables, commands and RPCs.
+ * Whether a file has only types, schemas and functions of values, so that http/ and pure files may import it.
+ * A file of a shop module does if it has no class, and loads only zod, hashing and other such files. That
+ * excludes services, tables, commands and RPCs.
  */
 function isValueFile(path: string): boolean {
   if (!/^node\/(shop|ops)\//.test(path)) return baseValues.test(path)
@@ -110,7 +119,10 @@ function isValueFile(path: string): boolean {
 
 /** The files outside http/ that it may import, besides value files. */
 const knownToHttp = nodeFiles('api', 'core/thread', 'ops/monitoring/status')
-/** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
+/**
+ * The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load
+ * one.
+ */
 const knownToCli = nodeFiles(
   'main',
   'util/.+',
@@ -120,7 +132,10 @@ const knownToCli = nodeFiles(
   'process/(backup-key|extra-ca|https-flags|recovery-file)',
 )
 
-/** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
+/**
+ * Files that combine their parts into one interface, which those parts refer back to. Every file in `scope`
+ * may import their types.
+ */
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
   { files: nodeFiles('core/(module|application|catalog-hooks)'), scope: 'node/core/' },
   { files: nodeFiles('core/state/layout'), scope: 'node/core/state/' },
@@ -128,7 +143,10 @@ const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[]
   { files: nodeFiles('core/cluster/dependencies'), scope: 'node/core/cluster/' },
 ]
 
-/** Whether an import takes only types from one of the `sharedTypes`. It is exempt from the layers and the cycle check. */
+/**
+ * Whether an import takes only types from one of the `sharedTypes`. It is exempt from the layers and the
+ * cycle check.
+ */
 export function importsSharedTypes(
   path: string,
   { target, typeOnly }: Pick<Import, 'target' | 'typeOnly'>,
@@ -136,7 +154,10 @@ export function importsSharedTypes(
   return typeOnly && sharedTypes.some(({ files, scope }) => files.test(target) && path.startsWith(scope))
 }
 
-/** Implementations that the simulator replaces. Modules reach them through ports, and only `usedBy` may import them. */
+/**
+ * Implementations that the simulator replaces. Modules reach them through ports, and only `usedBy` may import
+ * them.
+ */
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
     files: /^node\/core\/network\/(?!(port|messages|rpc|frames|handshake)\.ts$)/,
@@ -148,7 +169,9 @@ const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] =
   },
 ]
 
-/** The pure files that no pattern covers. A test checks that each exists, so that a rename cannot exempt it. */
+/**
+ * The pure files that no pattern covers. A test checks that each exists, so that a rename cannot exempt it.
+ */
 export const pureFiles = [
   'core/cluster/capacity/overload',
   'core/cluster/incarnations/rollback-detection',
@@ -207,7 +230,10 @@ export const pureFiles = [
 ].map((name) => `node/${name}.ts`)
 const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
 
-/** Whether a file must compute the same results on every node. It may import only other pure files, values and types. */
+/**
+ * Whether a file must compute the same results on every node. It may import only other pure files, values and
+ * types.
+ */
 function isPure(path: string): boolean {
   return path.startsWith('crdt/') || alwaysPure.test(path) || pureFiles.includes(path)
 }
@@ -320,7 +346,8 @@ function findImpurities(path: string, { imports, uses }: SourceInfo): string[] {
     if (typeof name === 'string') found.push(`${path}:${line} takes ${name} from ${target}; use a port`)
   }
   for (const { name, line } of uses) {
-    // `formatInstant` reads no clock. ECMAScript fixes the format of `toISOString`, so every runtime gives the same text.
+    // `formatInstant` reads no clock. ECMAScript fixes the format of `toISOString`, so every runtime gives
+    // the same text.
     if (name === 'Date' && path === 'node/core/log/outcome.ts') continue
     if (impureUse.test(name)) found.push(`${path}:${line} names ${name}; use a port`)
   }

@@ -1,6 +1,7 @@
 /**
- * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This checks the plan of every
- * statement in the source and in the triggers. One whose text is built at run time must be run by `runBuiltStatements`.
+ * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This
+ * checks the plan of every statement in the source and in the triggers. One whose text is built at run time
+ * must be run by `runBuiltStatements`.
  */
 
 import { readFileSync } from 'node:fs'

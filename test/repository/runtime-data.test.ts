@@ -1,4 +1,7 @@
-/** Nothing that is stored or compared between nodes depends on the runtime's CLDR and Unicode data, or on the host's locale. */
+/**
+ * Nothing that is stored or compared between nodes depends on the runtime's CLDR and Unicode data, or on the
+ * host's locale.
+ */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

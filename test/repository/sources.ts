@@ -1,4 +1,7 @@
-/** Lists the repository's files, and extracts the imports and global names of a source file from its syntax tree. */
+/**
+ * Lists the repository's files, and extracts the imports and global names of a source file from its syntax
+ * tree.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -92,7 +95,10 @@ function getUsedName(node: SyntaxNode): string | null {
   return node.type === 'Identifier' ? String(node['name']) : null
 }
 
-/** Returns `Math.random` for both `Math.random` and `globalThis.Math.random`, and null for other kinds of expression. */
+/**
+ * Returns `Math.random` for both `Math.random` and `globalThis.Math.random`, and null for other kinds of
+ * expression.
+ */
 function memberName(node: SyntaxNode): string | null {
   const { object, property } = node as { object?: unknown; property?: unknown }
   if (!isNode(object) || !isNode(property)) return null

@@ -13,7 +13,10 @@ function listNodes(value: unknown): Syntax[] {
   return 'type' in value ? [value as Syntax, ...below] : below
 }
 
-/** Returns each text that a string with SQL can have. Constants and both branches of a condition are filled in. */
+/**
+ * Returns each text that a string with SQL can have. Constants and both branches of a condition are filled
+ * in.
+ */
 export function findStatements(source: string): string[] {
   const nodes = listNodes(parseAst(source, { lang: 'ts' }))
   const constants = nodes.filter(({ type }) => type === 'VariableDeclarator')

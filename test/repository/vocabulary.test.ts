@@ -69,7 +69,10 @@ test('every export of the product has a doc comment', () => {
   ])
 })
 
-/** Matches a version of Souk before 1.0. A number such as 0.5 counts only after a word that announces a version. */
+/**
+ * Matches a version of Souk before 1.0. A number such as 0.5 counts only after a word that announces a
+ * version.
+ */
 const earlyRelease = /(?<![\d.])0\.\d+\.0(?![\d.]\d)|\b(releases?|Souk) v?0\.\d/i
 
 test('no file of the product names a release before 1.0', () => {

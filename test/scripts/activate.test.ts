@@ -1,6 +1,8 @@
 // @module-tag gate
 
-/** The Debian package's way to a new release and back, with fakes of systemd and of the releases' programs. */
+/**
+ * The Debian package's way to a new release and back, with fakes of systemd and of the releases' programs.
+ */
 
 import {
   existsSync,
@@ -31,7 +33,10 @@ case $1 in
     [ "$2" = --no-block ] ;;
 esac`
 
-/** What is wrong with a release. One that `migrates` crashes after it has made the data unusable for the others. */
+/**
+ * What is wrong with a release. One that `migrates` crashes after it has made the data unusable for the
+ * others.
+ */
 type Fault =
   | 'none'
   | 'crashes'

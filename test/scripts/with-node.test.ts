@@ -1,6 +1,9 @@
 // @module-tag gate
 
-/** How Node.js is chosen, checked and installed. The programs on `PATH` are fakes, and the checkout has only the scripts. */
+/**
+ * How Node.js is chosen, checked and installed. The programs on `PATH` are fakes, and the checkout has only
+ * the scripts.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'

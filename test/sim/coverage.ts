@@ -1,4 +1,6 @@
-/** Coverage marks, as in TigerBeetle: events that a large run must hit, or the code behind them went untested. */
+/**
+ * Coverage marks, as in TigerBeetle: events that a large run must hit, or the code behind them went untested.
+ */
 
 import { countCoverage } from './checkers/books.ts'
 

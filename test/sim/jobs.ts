@@ -4,7 +4,9 @@ import { runSeed, type SeedReport } from './run-seed.ts'
 
 const program = fileURLToPath(new URL('job.ts', import.meta.url))
 
-/** Runs one seed in a worker. Rejects if the worker exits first, so that a crash of the runtime fails the run. */
+/**
+ * Runs one seed in a worker. Rejects if the worker exits first, so that a crash of the runtime fails the run.
+ */
 function runInWorker(child: ChildProcess, seed: number): Promise<SeedReport> {
   return new Promise((resolve, reject) => {
     const ended = (code: number | null, signal: string | null): void =>
@@ -18,7 +20,10 @@ function runInWorker(child: ChildProcess, seed: number): Promise<SeedReport> {
   })
 }
 
-/** Runs `count` seeds in `jobs` worker processes, or in this process if `jobs` is 1. Yields reports in seed order. */
+/**
+ * Runs `count` seeds in `jobs` worker processes, or in this process if `jobs` is 1. Yields reports in seed
+ * order.
+ */
 export async function* runSeeds(from: number, count: number, jobs: number): AsyncGenerator<SeedReport> {
   const seeds = Array.from({ length: count }, (_, index) => from + index)
   if (jobs === 1) {

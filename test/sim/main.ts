@@ -1,6 +1,6 @@
 /**
- * The simulator's command line (`npm run sim`). Exits with 1 if a guarantee is violated, or if a run of 50 or more seeds
- * misses a coverage mark. Each failure prints the command that replays it.
+ * The simulator's command line (`npm run sim`). Exits with 1 if a guarantee is violated, or if a run of 50 or
+ * more seeds misses a coverage mark. Each failure prints the command that replays it.
  */
 
 import { availableParallelism } from 'node:os'

@@ -1,9 +1,11 @@
 /**
- * Crashes an order at every step, both when it is decided at once and when its cart entries are reserved first.
+ * Crashes an order at every step, both when it is decided at once and when its cart entries are reserved
+ * first.
  *
- * Kills and restarts the home server, the primary or both after the Nth event and after the Nth disk write, for every N.
- * The order must then exist at most once (P2, P4) and be decided (P3), with its cart entries sold or released. The program
- * also fails if some step was never hit. `--way W --victim V --after KIND --at N` replays one case.
+ * Kills and restarts the home server, the primary or both after the Nth event and after the Nth disk write,
+ * for every N. The order must then exist at most once (P2, P4) and be decided (P3), with its cart entries
+ * sold or released. The program also fails if some step was never hit.
+ * `--way W --victim V --after KIND --at N` replays one case.
  */
 
 import { parseArgs } from 'node:util'
@@ -94,7 +96,10 @@ class CrashSweep {
     await this.#settle([])
   }
 
-  /** Places one order and crashes `victim` at the given point. Returns false if the order had completed by then. */
+  /**
+   * Places one order and crashes `victim` at the given point. Returns false if the order had completed by
+   * then.
+   */
   async round(victim: Victim, after: Moment, at: number): Promise<boolean> {
     const round = await this.#prepare(victim, `${victim} ${after} ${at}`)
     const result: PlaceResult = { response: null, failed: false }
@@ -117,7 +122,8 @@ class CrashSweep {
     for (const host of killed) host.kill()
     await this.cluster.runFor(downMs)
     for (const host of killed) host.start()
-    // Every other shopper never retries. The cluster must then complete the order by itself, or leave no trace of it.
+    // Every other shopper never retries. The cluster must then complete the order by itself, or leave no
+    // trace of it.
     await this.#check(round, result, at % 2 === 0)
     return !wasOver
   }
@@ -148,7 +154,10 @@ class CrashSweep {
     return found.host
   }
 
-  /** Creates a guest with one lamp in the cart, whose home server is or is not the primary, as `victim` requires. */
+  /**
+   * Creates a guest with one lamp in the cart, whose home server is or is not the primary, as `victim`
+   * requires.
+   */
   async #prepare(victim: Victim, key: string): Promise<Round> {
     const { cluster, client } = this
     const { scheduler } = cluster

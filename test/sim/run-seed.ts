@@ -8,7 +8,10 @@ export type SeedReport = {
   readonly failures: string[]
 }
 
-/** An unhandled rejection would crash a real node, so it fails the seed, unless it comes from a killed process. */
+/**
+ * An unhandled rejection would crash a real node, so it fails the seed, unless it comes from a killed
+ * process.
+ */
 const unhandled: unknown[] = []
 process.on('unhandledRejection', (error) => {
   if (!(error instanceof Killed)) unhandled.push(error)

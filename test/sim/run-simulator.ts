@@ -1,4 +1,6 @@
-/** Runs the simulator in its own process, so that an unhandled rejection fails it as it would crash a node. */
+/**
+ * Runs the simulator in its own process, so that an unhandled rejection fails it as it would crash a node.
+ */
 
 import { join } from 'node:path'
 import { runProgram } from '../harness/run-program.ts'
@@ -6,7 +8,8 @@ import { runProgram } from '../harness/run-program.ts'
 /**
  * Runs `main.ts` or `order-steps.ts`, and returns the last line of its output, which says how much ran.
  *
- * @throws If it does not exit with 0. The message has its output: each failure, and the command that replays it.
+ * @throws If it does not exit with 0. The message has its output: each failure, and the command that replays
+ * it.
  */
 export async function runSimulator(
   program: 'main.ts' | 'order-steps.ts',

@@ -143,7 +143,8 @@ class Simulation {
     const desk = new Client(this.cluster, random.fork('desk'), this.tally)
     this.officer = new PrivacyOfficer(this.cluster, desk, random.fork('officer'), this.shoppers)
     this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
-    // `BackupClient` takes the backups. With this interval, the nodes only record erasures and look for beacons.
+    // `BackupClient` takes the backups. With this interval, the nodes only record erasures and look for
+    // beacons.
     for (const host of this.cluster.hosts)
       host.schedule = { everyMs: Infinity, keep: 1, storage: this.scene.backupDisk }
     const bucket = attachFaultyBucket(this.cluster)
@@ -252,7 +253,10 @@ class Simulation {
     return allEnd && allResponded
   }
 
-  /** Heals all but one node, and checks that every pending order is still decided (P3) and every cart is served (P5). */
+  /**
+   * Heals all but one node, and checks that every pending order is still decided (P3) and every cart is
+   * served (P5).
+   */
   async #checkWithOneNodeDown(): Promise<boolean> {
     const { cluster } = this
     const { operators } = this.nemesis
@@ -282,7 +286,9 @@ class Simulation {
     return ended
   }
 
-  /** Whether the quorum and every cart survive if `host` stays down, in addition to the disks already lost. */
+  /**
+   * Whether the quorum and every cart survive if `host` stays down, in addition to the disks already lost.
+   */
   #canDoWithout(host: Host): boolean {
     const { cluster } = this
     const configs = cluster

@@ -1,6 +1,9 @@
 // @module-tag isolated
 
-/** Messages must not grow with the cluster. docs/scaling.md has the counts for 100 nodes, which take too long for a test. */
+/**
+ * Messages must not grow with the cluster. docs/scaling.md has the counts for 100 nodes, which take too long
+ * for a test.
+ */
 
 import { expect, test } from 'vitest'
 import { countTraffic } from './traffic.ts'

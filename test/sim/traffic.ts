@@ -50,7 +50,10 @@ function tally(kinds: readonly string[], divisor: number): { all: number; [kind:
   }
 }
 
-/** Returns the frames that an idle node receives in a second, and the requests between nodes that a visit causes. */
+/**
+ * Returns the frames that an idle node receives in a second, and the requests between nodes that a visit
+ * causes.
+ */
 export async function countTraffic(nodes: number) {
   const cluster = new Cluster({ seed: 1, nodes, eligible: nodes, flushesAtOnce: true, trace: false })
   try {

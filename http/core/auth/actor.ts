@@ -10,7 +10,10 @@ export function currentActor(): Actor | undefined {
   return requests.getStore()?.actor
 }
 
-/** Runs a request in the name of `actor`. A timer that it starts inherits its context, so the name ends with the request. */
+/**
+ * Runs a request in the name of `actor`. A timer that it starts inherits its context, so the name ends with
+ * the request.
+ */
 export async function actingAs<Result>(actor: Actor, work: () => Result): Promise<Awaited<Result>> {
   const request: { actor: Actor | undefined } = { actor }
   try {

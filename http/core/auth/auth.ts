@@ -22,7 +22,9 @@ const adminGuessWindowMs = 60_000
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
-/** The name of the cookie from which `shop.js` shows the account's name on shared pages. It grants nothing. */
+/**
+ * The name of the cookie from which `shop.js` shows the account's name on shared pages. It grants nothing.
+ */
 const nameCookie = 'souk_account'
 /** The name of the cookie that holds the session token of a staff member. */
 export const adminCookie = 'souk_admin'
@@ -38,7 +40,10 @@ function isTls(context: Context): boolean {
   return getIncoming(context)?.socket.encrypted === true
 }
 
-/** Decodes a staff name from a header. It is percent-encoded, because header values are Latin-1 (RFC 9110, section 5.5). */
+/**
+ * Decodes a staff name from a header. It is percent-encoded, because header values are Latin-1 (RFC 9110,
+ * section 5.5).
+ */
 function decodeName(raw: string): string | undefined {
   try {
     return decodeURIComponent(raw)
@@ -56,7 +61,10 @@ export type Credentials =
 
 /** A shopper's session token with its verified claims. */
 export type Shopper = { readonly token: string; readonly claims: SessionClaims }
-/** An authenticated shopper. If `byCookie`, the token came from an HttpOnly cookie, so no response may show it. */
+/**
+ * An authenticated shopper. If `byCookie`, the token came from an HttpOnly cookie, so no response may show
+ * it.
+ */
 export type AuthenticatedShopper = Shopper & { readonly byCookie: boolean }
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -68,7 +76,10 @@ function readBearerToken(context: Context): string | null | undefined {
   return /^Bearer +(\S+) *$/i.exec(authorization)?.[1] ?? null
 }
 
-/** Returns `staff`. @throws `forbidden` if its role is not in `allowed`. */
+/**
+ * Returns `staff`.
+ * @throws `forbidden` if its role is not in `allowed`.
+ */
 export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
   if (allowed.includes(staff.role)) return staff
   throw new SoukError(
@@ -116,10 +127,10 @@ export class Authenticator {
   }
 
   /**
-   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. Several people may share
-   * the admin token, so `name` returns the name of the person who uses it.
-   * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid. `behind` if
-   * this node may have missed the key's revocation.
+   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. Several
+   * people may share the admin token, so `name` returns the name of the person who uses it.
+   * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid.
+   * `behind` if this node may have missed the key's revocation.
    */
   authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
     const address = this.#deps.clientIps.of(context)
@@ -143,7 +154,10 @@ export class Authenticator {
     return timingSafeEqual(sha256(token), this.#adminHash)
   }
 
-  /** Returns a function that checks whether the request's key or session is still valid with the same role, for streams. */
+  /**
+   * Returns a function that checks whether the request's key or session is still valid with the same role,
+   * for streams.
+   */
   createStaffCheck(context: Context): () => boolean {
     const token = readBearerToken(context)
     const findRole = (): Role | undefined => {
@@ -206,8 +220,8 @@ export class Authenticator {
   }
 
   /**
-   * Protects against CSRF: an unsafe request must be same-origin according to Sec-Fetch-Site or Origin. A client that sends
-   * neither header is not a browser, and passes.
+   * Protects against CSRF: an unsafe request must be same-origin according to Sec-Fetch-Site or Origin. A
+   * client that sends neither header is not a browser, and passes.
    *
    * @throws `forbidden` for a cross-origin request.
    */
@@ -227,7 +241,10 @@ export class Authenticator {
     return host === new URL(context.req.url).host || host === this.#publicHost
   }
 
-  /** Returns the request's shopper. @throws `unauthorized` without a valid session, `forbidden` for staff credentials. */
+  /**
+   * Returns the request's shopper.
+   * @throws `unauthorized` without a valid session, `forbidden` for staff credentials.
+   */
   requireShopper(context: Context): AuthenticatedShopper {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'session') return credentials
@@ -252,7 +269,8 @@ export class Authenticator {
   }
 
   /**
-   * Requires staff of any role, by bearer token or by the admin's cookie. It does not check for CSRF, so use it only for reads.
+   * Requires staff of any role, by bearer token or by the admin's cookie. It does not check for CSRF, so use
+   * it only for reads.
    *
    * @throws `unauthorized` without a valid key, `forbidden` for a shopper's bearer token.
    */
@@ -262,13 +280,19 @@ export class Authenticator {
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
   }
 
-  /** Returns the role of the admin's session. Somebody who must first add a passkey has none. @throws `behind` */
+  /**
+   * Returns the role of the admin's session. Somebody who must first add a passkey has none.
+   * @throws `behind`
+   */
   #findCookieRole(context: Context): Role | undefined {
     const session = this.staffSessions.find(getCookie(context, adminCookie) ?? '')
     return session?.person && this.#deps.people.mustEnroll(session.person) ? undefined : session?.staff.role
   }
 
-  /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */
+  /**
+   * Returns the name in the Souk-Admin header, or null without one.
+   * @throws `invalid-request` if it is malformed.
+   */
   #readAdminName(context: Context): string | null {
     const raw = context.req.header('souk-admin')
     if (raw === undefined) return null
@@ -277,12 +301,16 @@ export class Authenticator {
     throw new SoukError('invalid-request', "Souk-Admin: 1 to 60 letters, digits, spaces and .,'_@-")
   }
 
-  /** Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie. */
+  /**
+   * Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie.
+   */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
     return this.#setCookie(context, sessionCookie, shopper?.token ?? '', this.#getSessionOptions(shopper))
   }
 
-  /** Returns the Set-Cookie value with the name of the shopper's account. A null `name` deletes the cookie. */
+  /**
+   * Returns the Set-Cookie value with the name of the shopper's account. A null `name` deletes the cookie.
+   */
   createNameCookie(context: Context, shopper: Shopper | null, name: string | null): string {
     const options = { ...this.#getSessionOptions(name === null ? null : shopper), httpOnly: false }
     return this.#setCookie(context, nameCookie, shortenName(name), options)
@@ -293,7 +321,10 @@ export class Authenticator {
     return (getCookie(context, nameCookie) ?? '') === shortenName(name)
   }
 
-  /** Returns the Set-Cookie value of a cookie that only the server reads, and that expires with the shopper's session. */
+  /**
+   * Returns the Set-Cookie value of a cookie that only the server reads, and that expires with the shopper's
+   * session.
+   */
   createShopperCookie(context: Context, shopper: Shopper, name: string, value: string): string {
     return this.#setCookie(context, name, value, this.#getSessionOptions(shopper))
   }
@@ -304,8 +335,8 @@ export class Authenticator {
   }
 
   /**
-   * Returns a Set-Cookie value scoped to /admin, or to the whole site at the `--https` port, where the console needs it too.
-   * Without `maxAge` (seconds), it lasts until the browser closes.
+   * Returns a Set-Cookie value scoped to /admin, or to the whole site at the `--https` port, where the
+   * console needs it too. Without `maxAge` (seconds), it lasts until the browser closes.
    */
   createAdminCookie(context: Context, name: string, value: string, maxAge?: number): string {
     const age = maxAge === undefined ? {} : { maxAge }
@@ -313,7 +344,10 @@ export class Authenticator {
     return this.#setCookie(context, name, value, { sameSite: 'Strict', path, ...age })
   }
 
-  /** Returns the Set-Cookie values that delete an admin cookie, also one that was set while the shop was behind a proxy. */
+  /**
+   * Returns the Set-Cookie values that delete an admin cookie, also one that was set while the shop was
+   * behind a proxy.
+   */
   deleteAdminCookie(context: Context, name: string): string[] {
     const paths = isTls(context) ? ['/', '/admin'] : ['/admin']
     return paths.map((path) => this.#setCookie(context, name, '', { sameSite: 'Strict', path, maxAge: 0 }))

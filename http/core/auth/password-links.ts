@@ -8,8 +8,8 @@ import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 const passwordLinkLifetimeMs = 3_600_000
 
 /**
- * The claims of a password reset token. `since` is the log index at which the account's sessions were last revoked. Setting
- * a new password advances that index, so the token works only once.
+ * The claims of a password reset token. `since` is the log index at which the account's sessions were last
+ * revoked. Setting a new password advances that index, so the token works only once.
  */
 export type PasswordClaims = { readonly user: UserId; readonly since: LogIndex }
 type PasswordLink = { readonly url: string; readonly expiresAt: string }
@@ -30,8 +30,8 @@ export class PasswordLinks {
   }
 
   /**
-   * Returns the reset link for a password reset event, or null for other events and after expiry. It is signed on each
-   * call, so the token is never stored.
+   * Returns the reset link for a password reset event, or null for other events and after expiry. It is
+   * signed on each call, so the token is never stored.
    */
   forEvent({ subject, at, sessionsSince }: ShopEvent): PasswordLink | null {
     const expiresAtMs = Date.parse(at) + passwordLinkLifetimeMs
@@ -43,7 +43,10 @@ export class PasswordLinks {
     }
   }
 
-  /** Returns the token's claims, or null if it is forged or expired. Does not check whether it was already used. */
+  /**
+   * Returns the token's claims, or null if it is forged or expired. Does not check whether it was already
+   * used.
+   */
   verify(token: string): PasswordClaims | null {
     const parsed = claimsSchema.safeParse(verifyToken(this.#signer, 'password', token))
     if (!parsed.success || parsed.data.e <= this.#now()) return null

@@ -23,7 +23,10 @@ export function parseStaffName(raw: string | undefined): string | null {
 const owners = ['owner', 'operator'] as const
 const managers = [...owners, 'manager'] as const
 
-/** The roles that have each permission. The catalog role cannot read orders, because they contain personal data. */
+/**
+ * The roles that have each permission. The catalog role cannot read orders, because they contain personal
+ * data.
+ */
 export const rolesByPermission = {
   'catalog:read': roles,
   'catalog:write': [...managers, 'catalog'],
@@ -32,7 +35,8 @@ export const rolesByPermission = {
   // Whoever reads a code can spend it.
   'discounts:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
   'discounts:write': [...managers, 'catalog'],
-  // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails and invoices repeat it.
+  // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails
+  // and invoices repeat it.
   'settings:read': roles,
   'settings:write': managers,
   'orders:read': [...managers, 'packer', 'accountant', 'orders', 'reader'],
@@ -55,8 +59,8 @@ export const rolesByPermission = {
 } as const satisfies { readonly [permission: string]: readonly Role[] }
 
 /**
- * The permission that a staff route requires. `system` covers staff, API keys, payment methods, the cluster, backups,
- * webhooks and snippets.
+ * The permission that a staff route requires. `system` covers staff, API keys, payment methods, the cluster,
+ * backups, webhooks and snippets.
  */
 export type Permission = keyof typeof rolesByPermission
 

@@ -49,7 +49,10 @@ export function requireCurrent({ records }: NodeApi): void {
   throw new SoukError('behind', message, {}, { retryAfterSeconds: 1 })
 }
 
-/** The sessions of the admin. A token names who logged in. Their role, and whether they still exist, is read at each request. */
+/**
+ * The sessions of the admin. A token names who logged in. Their role, and whether they still exist, is read
+ * at each request.
+ */
 export class StaffSessions {
   readonly #deps: Dependencies
   readonly #getAdminHash: () => string
@@ -59,7 +62,10 @@ export class StaffSessions {
     this.#getAdminHash = getAdminHash
   }
 
-  /** Returns the token of a person's session. Pass `loggedInAtMs` to continue a login at the person's new version. */
+  /**
+   * Returns the token of a person's session. Pass `loggedInAtMs` to continue a login at the person's new
+   * version.
+   */
   issueForPerson({ id, version }: Person, loggedInAtMs?: number): string {
     return this.#issue({ kind: 'person', id, version }, loggedInAtMs)
   }
@@ -70,7 +76,10 @@ export class StaffSessions {
     return this.#issue({ kind, name, proof: this.#deps.signer.sign('staff', this.#getAdminHash()) })
   }
 
-  /** Returns the session, or null if it has ended. @throws `behind`, but never for the admin token */
+  /**
+   * Returns the session, or null if it has ended.
+   * @throws `behind`, but never for the admin token
+   */
   find(token: string): StaffSession | null {
     const { node, signer, people, apiKeys } = this.#deps
     const claims = this.#read(token)

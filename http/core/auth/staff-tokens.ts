@@ -12,7 +12,9 @@ const envelopeSchema = z.object({
   data: z.unknown(),
 })
 
-/** Signs the tokens of staff. None is valid after a restore or recovery, which may have lost its revocation. */
+/**
+ * Signs the tokens of staff. None is valid after a restore or recovery, which may have lost its revocation.
+ */
 export class StaffTokens {
   readonly #node: NodeApi
   readonly #signer: TokenSigner
@@ -29,7 +31,9 @@ export class StaffTokens {
     return signToken(this.#signer, 'staff', { ...envelope, data })
   }
 
-  /** Returns the token's data, or null if it is forged or for another purpose. The caller checks its expiry. */
+  /**
+   * Returns the token's data, or null if it is forged or for another purpose. The caller checks its expiry.
+   */
   verify<Data>(purpose: Purpose, schema: z.ZodType<Data>, token: string): Data | null {
     const envelope = this.#open(token)
     return envelope?.for === purpose ? (schema.safeParse(envelope.data).data ?? null) : null

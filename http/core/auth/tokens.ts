@@ -1,4 +1,7 @@
-/** Signed tokens for sessions, order links, payment references, password resets and staff. Any node verifies them locally. */
+/**
+ * Signed tokens for sessions, order links, payment references, password resets and staff. Any node verifies
+ * them locally.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
@@ -28,9 +31,15 @@ export type SessionClaims = {
   readonly user: UserId
   /** The log index of the account's last "revoke all sessions" when this session began; 0 for a guest. */
   readonly since: LogIndex
-  /** The id of the cluster that issued an account's session. Null for a guest, whose session survives a restore. */
+  /**
+   * The id of the cluster that issued an account's session. Null for a guest, whose session survives a
+   * restore.
+   */
   readonly cluster: string | null
-  /** The user's home server when the session began. Only a routing hint, and null if the issuing node knew none. */
+  /**
+   * The user's home server when the session began. Only a routing hint, and null if the issuing node knew
+   * none.
+   */
   readonly home: NodeName | null
   readonly issuedAtMs: number
   readonly expiresAtMs: number
@@ -56,7 +65,9 @@ export function verifyToken(signer: TokenSigner, label: Label, raw: string): unk
   return JSON.parse(Buffer.from(payload, 'base64url').toString('utf8'))
 }
 
-/** Returns whether `raw` has the prefix of a session token. A node rejects an admin token with this prefix. */
+/**
+ * Returns whether `raw` has the prefix of a session token. A node rejects an admin token with this prefix.
+ */
 export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)
 }
@@ -94,7 +105,10 @@ export class SessionTokens {
     signer.changed.on(() => this.#verified.clear())
   }
 
-  /** Issues a token for a new session. `since` is the log index at which the account's sessions were last revoked. */
+  /**
+   * Issues a token for a new session. `since` is the log index at which the account's sessions were last
+   * revoked.
+   */
   issue(user: UserId, since: LogIndex): { token: string; claims: SessionClaims } {
     const issuedAtMs = this.#now()
     const expiresAtMs = issuedAtMs + sessionLifetimeMs

@@ -1,9 +1,12 @@
 /**
- * Cells as spreadsheet programs write and read them. A leading apostrophe marks a cell as text, which keeps a program from
- * running it as a formula (CSV injection) or rounding it as a number.
+ * Cells as spreadsheet programs write and read them. A leading apostrophe marks a cell as text, which keeps a
+ * program from running it as a formula (CSV injection) or rounding it as a number.
  */
 
-/** Text that needs the mark: a formula, or digits that a number would lose. Apostrophes before it need one more. */
+/**
+ * Text that needs the mark: a formula, or digits that a number would lose. Apostrophes before it need one
+ * more.
+ */
 const unsafeText = /^'*(?:[=+\-@\t\r＝＋－＠]|0\d+$|\d{12,}$)/
 /** A code that needs the mark: a formula, a number, a date, or one that begins with an apostrophe itself. */
 const unsafeCode = /^(?:['=+\-@＝＋－＠]|[\d.][\d.,/:eE+ -]*$)/
@@ -33,13 +36,18 @@ export function escapeCode(code: string): string {
   return unsafeCode.test(code) ? `'${code}` : code
 }
 
-/** Marks text that may be a code, such as a postal code or a tracking number. A short integer survives as a number. */
+/**
+ * Marks text that may be a code, such as a postal code or a tracking number. A short integer survives as a
+ * number.
+ */
 export function escapeCell(text: string): string {
   if (formattedNumber.test(text) || (text.length < 20 && monthAndNumber.test(text))) return `'${text}`
   return /^[\d.]/.test(text) && !/^[1-9]\d{0,10}$/.test(text) ? escapeCode(text) : escapeText(text)
 }
 
-/** Returns the SKU or barcode in a cell, or null if a spreadsheet program has rounded it, as in 4.00638E+12. */
+/**
+ * Returns the SKU or barcode in a cell, or null if a spreadsheet program has rounded it, as in 4.00638E+12.
+ */
 export function parseCode(cell: string): string | null {
   const text = cell.trim()
   if (text.startsWith("'")) return text.slice(1).trim()
@@ -55,7 +63,10 @@ const shortDate = new RegExp(
   'iu',
 )
 
-/** Returns whether a cell is what a spreadsheet program makes of text: #NAME? of "- soft", or 4-Mar of the size "3-4". */
+/**
+ * Returns whether a cell is what a spreadsheet program makes of text: #NAME? of "- soft", or 4-Mar of the
+ * size "3-4".
+ */
 export function looksConverted(cell: string | null | undefined): boolean {
   return typeof cell === 'string' && cell.length < 16 && (errorValue.test(cell) || shortDate.test(cell))
 }

@@ -1,4 +1,7 @@
-/** Finds out how a file is encoded. Spreadsheet programs write UTF-8, UTF-16, or the code page of the system's language. */
+/**
+ * Finds out how a file is encoded. Spreadsheet programs write UTF-8, UTF-16, or the code page of the system's
+ * language.
+ */
 
 import { isUtf8 } from 'node:buffer'
 
@@ -32,15 +35,18 @@ export async function readHead(read: ByteSource): Promise<Buffer> {
   return Buffer.concat(chunks).subarray(0, headSizeBytes)
 }
 
-/** Matches a word of a language that adds a few letters to the Latin alphabet. No capital of those follows a small letter. */
+/**
+ * Matches a word of a language that adds a few letters to the Latin alphabet. No capital of those follows a
+ * small letter.
+ */
 function latin(letters: string): RegExp {
   const all = `${letters}${letters.toUpperCase()}`
   return new RegExp(`^(?!.*[${all}]{5})(?!.*[a-z][^\\P{Lu}A-Z])(?![${all}]{3,}$)[a-zA-Z${all}]+$`, 'u')
 }
 
 /**
- * Matches a word of the common ideographs of a Chinese code page, which are those in a range of bytes. With the rare ones,
- * almost any text in another code page would look Chinese.
+ * Matches a word of the common ideographs of a Chinese code page, which are those in a range of bytes. With
+ * the rare ones, almost any text in another code page would look Chinese.
  */
 function chinese(encoding: string, leadMin: number, leadMax: number, trailMin: number): RegExp {
   const bytes: number[] = []
@@ -77,7 +83,9 @@ const listLanguages = (): (readonly [encoding: string, word: RegExp])[] => [
   ['big5', chinese('big5', 0xa4, 0xc6, 0x40)],
   ['shift_jis', /^(?:[a-zA-Z々〆\u3041-\u30ff\u4e00-\u9fff]+|[\uff65-\uff9f]+)$/],
 ]
-/** What separates words in any language, including the symbols and full-width forms of East Asian code pages. */
+/**
+ * What separates words in any language, including the symbols and full-width forms of East Asian code pages.
+ */
 const punctuation = new RegExp(
   String.raw`[^a-zA-Z\u0080-\uffff]|` +
     '[\\s€£°®©™–—‘’“”„…•×½²«»¿¡´※℃' +
@@ -97,7 +105,9 @@ function guessCodePage(sample: Buffer): NonNullable<DecodedFile['guess']> {
   return best
 }
 
-/** Returns the first words that have non-ASCII bytes. No code page uses a byte below 0x40 inside a character. */
+/**
+ * Returns the first words that have non-ASCII bytes. No code page uses a byte below 0x40 inside a character.
+ */
 async function sampleWords(read: ByteSource): Promise<Buffer[]> {
   const sample: Buffer[] = []
   for await (const chunk of read()) {

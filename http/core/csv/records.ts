@@ -22,7 +22,10 @@ export type CsvFile = Pick<DecodedFile, 'guess'> & {
 const recordLengthMax = 8_000_000
 /** The most columns of a file, as in a spreadsheet. */
 const columnsMax = 16_384
-/** CSV bytes parsed per event loop tick. It is small, because csv-parse is slow on lines with a wrong column count. */
+/**
+ * CSV bytes parsed per event loop tick. It is small, because csv-parse is slow on lines with a wrong column
+ * count.
+ */
 const bytesPerTick = 4_096
 
 const delimiters = [',', ';', '\t', '|']
@@ -43,7 +46,10 @@ const parseErrors: { readonly [code: string]: Message } = {
 
 type Dialect = { readonly delimiter: string; readonly headerLine: number; readonly allowsQuotes?: boolean }
 
-/** Finds the header and its delimiter. Excel's `sep=;`, empty lines, and the table name from Numbers may precede it. */
+/**
+ * Finds the header and its delimiter. Excel's `sep=;`, empty lines, and the table name from Numbers may
+ * precede it.
+ */
 function detectDialect(head: string): Dialect {
   const lines = head.split(/\r\n|\n|\r/, 20)
   const declared = /^"?sep=([^"])/i.exec(lines[0] ?? '')?.[1]
@@ -69,7 +75,10 @@ function countLines(cells: readonly string[]): number {
   return count
 }
 
-/** Splits a file into rows. It yields to the event loop regularly, because blocking would stop Raft heartbeats. */
+/**
+ * Splits a file into rows. It yields to the event loop regularly, because blocking would stop Raft
+ * heartbeats.
+ */
 class RowParser {
   /** The line of the last record, if no line break ends the file. */
   unterminatedLine = 0
@@ -145,8 +154,8 @@ class RowParser {
 }
 
 /**
- * Returns whether a program that expects semicolons has opened a comma-separated file and saved it. It then pads the lines
- * with semicolons, and encloses in quotes those that have any.
+ * Returns whether a program that expects semicolons has opened a comma-separated file and saved it. It then
+ * pads the lines with semicolons, and encloses in quotes those that have any.
  */
 function isWrapped(head: string): boolean {
   const lines = head.split(/\r\n|\n|\r/)
@@ -171,7 +180,8 @@ function unwrap(file: DecodedFile): DecodedFile {
 }
 
 /**
- * Reads the header, and returns it with an iterator over the other rows. With `allowsQuotes`, a cell may have quotes in it, as in `="007"`.
+ * Reads the header, and returns it with an iterator over the other rows. With `allowsQuotes`, a cell may have
+ * quotes in it, as in `="007"`.
  * @throws `invalid-request` for a malformed file, here or during iteration
  */
 export async function readCsv(source: ByteSource, { allowsQuotes = false } = {}): Promise<CsvFile> {

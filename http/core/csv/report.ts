@@ -1,9 +1,15 @@
-/** Writes the CSV exports of orders and invoices, so that a spreadsheet program reads numbers as numbers, and changes no text. */
+/**
+ * Writes the CSV exports of orders and invoices, so that a spreadsheet program reads numbers as numbers, and
+ * changes no text.
+ */
 
 import { stringify } from 'csv-stringify/sync'
 import { escapeCell } from './cells.ts'
 
-/** Text, or a `value` or `code`, which are written unescaped. A value is a number with a decimal point, or a date. */
+/**
+ * Text, or a `value` or `code`, which are written unescaped. A value is a number with a decimal point, or a
+ * date.
+ */
 export type Cell = string | { readonly value: string } | { readonly code: string } | null | undefined
 
 /** The cell of each column, by the column's title. */

@@ -32,7 +32,10 @@ export class LineError extends Error {
   }
 }
 
-/** Reduces a column title to lowercase letters and digits without accents, so that editions and spellings compare equal. */
+/**
+ * Reduces a column title to lowercase letters and digits without accents, so that editions and spellings
+ * compare equal.
+ */
 export function normalizeTitle(title: string): string {
   return title
     .slice(0, 200)
@@ -65,7 +68,10 @@ export class Header {
     return this.find(...titles) !== undefined
   }
 
-  /** Like `find`, for a column whose values reach the catalog. @throws `invalid-request` if the file has it twice */
+  /**
+   * Like `find`, for a column whose values reach the catalog.
+   * @throws `invalid-request` if the file has it twice
+   */
   keep(...titles: readonly string[]): Column {
     const [, second] = this.#findAll(titles)
     if (second === undefined) return this.keepFirst(...titles)
@@ -131,7 +137,9 @@ export class Row {
   }
 }
 
-/** Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row. */
+/**
+ * Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row.
+ */
 export function checkRow(
   file: { readonly header: Header; readonly isUnterminated: (line: number) => boolean },
   { line, cells }: Row,

@@ -24,15 +24,18 @@ export const profilePath = '/admin/profile'
 /** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
 /**
- * The lifetime of the catalog version cookie. It only has to cover replication lag. It is short because a new cluster at
- * the same URL starts at version 0, and pages would wait in vain for the version in an old cookie.
+ * The lifetime of the catalog version cookie. It only has to cover replication lag. It is short because a new
+ * cluster at the same URL starts at version 0, and pages would wait in vain for the version in an old cookie.
  */
 const versionMaxAgeSeconds = 10
 
 /** A request to an admin page by an authenticated staff member. */
 export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
-/** Defines admin pages. Each checks the origin (CSRF), the session and `permission`, then renders in the admin layout. */
+/**
+ * Defines admin pages. Each checks the origin (CSRF), the session and `permission`, then renders in the admin
+ * layout.
+ */
 export function adminPage(permission: Permission) {
   const shared = { permission, cost: 'free' } as const
   const serve = async (shop: AppContext, context: Context, handler: (visit: AdminVisit) => PageResult) => {
@@ -48,7 +51,8 @@ export function adminPage(permission: Permission) {
     // Redirect roles that may not open the dashboard to their first menu item.
     if (path === '/admin' && !hasPermission(staff, permission))
       return seeOther(shop, findLandingPath(shop, staff))
-    // Read-your-writes: if the browser has seen a newer catalog version on another node, wait for that version.
+    // Read-your-writes: if the browser has seen a newer catalog version on another node, wait for that
+    // version.
     const seen = Number(getCookie(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
     const result = await runAuthorized({ shop, context, staff }, permission, handler)
@@ -70,7 +74,10 @@ export function adminPage(permission: Permission) {
   )
 }
 
-/** Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has one. */
+/**
+ * Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has
+ * one.
+ */
 export function restrictPage(page: Page): Page {
   const respond: Page['respond'] = async (shop, context) => {
     await shop.staffTokens.catchUp(getCookie(context, adminCookie) ?? '')
@@ -96,7 +103,9 @@ function forbiddenView(): View {
   return { title, body, status: 403 }
 }
 
-/** Checks the role and runs the handler. An error becomes a view, so that it is shown inside the admin layout. */
+/**
+ * Checks the role and runs the handler. An error becomes a view, so that it is shown inside the admin layout.
+ */
 async function runAuthorized(
   visit: AdminVisit,
   permission: Permission,

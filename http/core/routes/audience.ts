@@ -14,8 +14,8 @@ export type PublicAccess = {
 type Port = { readonly publicAccess: PublicAccess | null }
 
 /**
- * Matches the routes for staff and operators. Test it on route patterns, not on raw URLs, which can spell one path in many
- * ways.
+ * Matches the routes for staff and operators. Test it on route patterns, not on raw URLs, which can spell one
+ * path in many ways.
  */
 const forOperators = /^\/(metrics|cluster|admin|api\/cluster|api\/admin)(\/|$)/
 const forProbes = /^\/(healthz|readyz|statusz)$/
@@ -45,7 +45,9 @@ export function isRestricted({ publicAccess }: Port, path: string): boolean {
   )
 }
 
-/** Returns a node's address as this port shows it to shoppers. The `--https` port hides the node's own URL. */
+/**
+ * Returns a node's address as this port shows it to shoppers. The `--https` port hides the node's own URL.
+ */
 export function toVisibleAddress({ publicAccess }: Port, address: NodeAddress): NodeAddress {
   return publicAccess === null ? address : { node: address.node, url: publicAccess.origin }
 }

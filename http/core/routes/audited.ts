@@ -3,10 +3,16 @@ import { actingAs } from '../auth/actor.ts'
 import type { Staff } from '../auth/roles.ts'
 import type { AppRequest } from '../context.ts'
 
-/** Matches the downloads with personal data: exports, a month's documents, a carrier's addresses, and a backup. */
+/**
+ * Matches the downloads with personal data: exports, a month's documents, a carrier's addresses, and a
+ * backup.
+ */
 const download = /\/admin\/(?:(?<name>.+)\/(?:export|documents)|.+\/(?<name>addresses)|backup)$/
 
-/** Records a download before its first byte. Its filters stay out of the log, because they may name a customer. */
+/**
+ * Records a download before its first byte. Its filters stay out of the log, because they may name a
+ * customer.
+ */
 async function recordDownload({ shop, context }: AppRequest, staff: Staff): Promise<void> {
   const match = download.exec(context.req.routePath)
   if (match === null) return
@@ -21,7 +27,9 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
   }
 }
 
-/** Runs the handler of a staff route, so that the audit log has who made its changes, or took its download. */
+/**
+ * Runs the handler of a staff route, so that the audit log has who made its changes, or took its download.
+ */
 export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }, run: () => Result) {
   const { staff } = visit
   return actingAs({ kind: staff.kind, id: staff.id, name: staff.name }, async () => {

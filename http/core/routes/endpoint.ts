@@ -28,8 +28,8 @@ import type { HeaderList } from './responses.ts'
 import type { Route } from './serve.ts'
 
 /**
- * A JSON body with headers, and optionally a status. For a shopper it is cheaper than a Response: adding Souk-Home to a
- * finished Response converts all its headers to a Headers object and back.
+ * A JSON body with headers, and optionally a status. For a shopper it is cheaper than a Response: adding
+ * Souk-Home to a finished Response converts all its headers to a Headers object and back.
  */
 export class JsonResult {
   readonly value: unknown
@@ -56,12 +56,18 @@ export type EndpointSpec = {
   readonly isBodyOptional?: boolean
   /** The handler reads the body itself, as it does in a route with `uploadSizeBytesMax`. */
   readonly isBodyRaw?: boolean
-  /** The successful responses by status. A string describes one without a body, and a function one that depends on all features. */
+  /**
+   * The successful responses by status. A string describes one without a body, and a function one that
+   * depends on all features.
+   */
   readonly responses: {
     readonly [status: number]: z.ZodType | Media | string | ((shop: AppContext) => Media)
   }
   readonly responseHeaders?: z.ZodObject
-  /** The problems besides those of every endpoint. By default `not-found` with a path parameter, and `writeProblems` unless it is a GET. */
+  /**
+   * The problems besides those of every endpoint. By default `not-found` with a path parameter, and
+   * `writeProblems` unless it is a GET.
+   */
   readonly problems?: readonly ErrorCode[]
 }
 
@@ -122,7 +128,10 @@ type EndpointDefinition<
   readonly query?: Query
   readonly body?: Body
   readonly responses: Responses
-  /** Returns the JSON body for the lowest status in `responses`, nothing for 204, a `JsonResult`, or a whole Response. */
+  /**
+   * Returns the JSON body for the lowest status in `responses`, nothing for 204, a `JsonResult`, or a whole
+   * Response.
+   */
   readonly handler: (
     request: Request<Identity, Query, Body>,
   ) => HandlerResult<
@@ -148,7 +157,10 @@ function toResponse(
   return status === 204 ? responses.empty(status, headers) : responses.json(result, status, headers)
 }
 
-/** Returns the functions that define endpoints with the `shared` fields. Unless those have a cost, each endpoint needs one. */
+/**
+ * Returns the functions that define endpoints with the `shared` fields. Unless those have a cost, each
+ * endpoint needs one.
+ */
 function createEndpointBuilder<Identity extends Caller, const Shared extends Pick<Endpoint, 'caller'>>(
   shared: Shared,
   authenticate: (shop: AppContext, context: Context) => Identity,
@@ -170,7 +182,8 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
         (parameter) => endpoint.query?.shape[parameter].def.innerType?.type === 'array',
       )
       const headers = Object.keys(endpoint.headers?.shape ?? {})
-      // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
+      // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools
+      // append their own.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
       const readBody = createBodyReader(endpoint)
       const respond = (shop: AppContext, context: Context): HandlerResult => {
@@ -183,7 +196,8 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
           const query = (endpoint.query && readQuery(context, endpoint.query, lists)) as z.output<Query>
           const handle = (body: unknown): unknown =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
-          // GET has no body to await, so its handler runs synchronously. That saves a promise on every catalog read.
+          // GET has no body to await, so its handler runs synchronously. That saves a promise on every
+          // catalog read.
           return name === 'get' ? handle(undefined) : readBody(context, shop).then(handle)
         }
         if (identity.user !== null) return runForShopper(shop, context, identity.user, status, run)
@@ -204,7 +218,10 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
   }
 }
 
-/** Runs a shopper's request, and names the shopper's home server in the Souk-Home header, even on an error response. */
+/**
+ * Runs a shopper's request, and names the shopper's home server in the Souk-Home header, even on an error
+ * response.
+ */
 async function runForShopper(
   shop: AppContext,
   context: Context,
@@ -240,7 +257,9 @@ export function administrator(permission: Permission) {
   }))
 }
 
-/** Defines endpoints for shoppers, and for staff with `permission`. The handler's `user` is null for staff. */
+/**
+ * Defines endpoints for shoppers, and for staff with `permission`. The handler's `user` is null for staff.
+ */
 export function shopperOrAdministrator(permission: Permission) {
   const roles = rolesByPermission[permission]
   const shared = { caller: 'shopper or administrator', permission } as const

@@ -2,19 +2,29 @@ import { randomUUID } from 'node:crypto'
 import { SoukError } from '../../../node/util/errors.ts'
 import { ConcurrencyLimiter } from '../server/concurrency-limiter.ts'
 
-/** The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients. */
+/**
+ * The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients.
+ */
 export const heartbeatMs = 15_000
 /** How often streams revalidate their session, so that they close within a second of a logout. */
 export const sessionCheckMs = 500
-/** The limits of open event streams per node, by kind, so that anonymous clients cannot starve accounts and staff. */
+/**
+ * The limits of open event streams per node, by kind, so that anonymous clients cannot starve accounts and
+ * staff.
+ */
 export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
 /** The limit of open event streams per user: a few tabs on a few devices. */
 const streamsPerUserMax = 16
-/** The most users without an open event stream whose recent events stay buffered for replay after a reconnect. */
+/**
+ * The most users without an open event stream whose recent events stay buffered for replay after a reconnect.
+ */
 const idleChannelsMax = 2_000
 /** The most events that are buffered for a client that reconnects with Last-Event-ID. */
 export const replayEventsMax = 32
-/** The most characters of events that are buffered per user for replay. Each cart event contains the whole cart. */
+/**
+ * The most characters of events that are buffered per user for replay. Each cart event contains the whole
+ * cart.
+ */
 export const replayLengthMax = 64 * 1024
 /** How long a user's recent events stay buffered for replay after the user's last event stream has closed. */
 export const replayLifetimeMs = 60_000
@@ -120,7 +130,10 @@ const tooManyPerUser = new SoukError(
   `a user may have ${streamsPerUserMax} event streams`,
 )
 
-/** Limits the node's event streams, sends keep-alives, and closes streams whose credentials have become invalid. */
+/**
+ * Limits the node's event streams, sends keep-alives, and closes streams whose credentials have become
+ * invalid.
+ */
 export class StreamRegistry {
   readonly #open = new Map<EventStream, StreamClient>()
   readonly #kinds = {
@@ -147,8 +160,8 @@ export class StreamRegistry {
   /**
    * Opens a stream. `closed` is called once, however the stream ends.
    *
-   * @throws `overloaded` at the node's limit or during shutdown, `too-many-requests` at the limit of the user or IP
-   * address.
+   * @throws `overloaded` at the node's limit or during shutdown, `too-many-requests` at the limit of the user
+   * or IP address.
    */
   open(client: StreamClient, closed: () => void): EventStream {
     if (this.#stopped) throw new SoukError('overloaded', 'the node is stopping')
@@ -177,7 +190,10 @@ export class StreamRegistry {
     for (const [stream, { isAuthorized }] of this.#open) if (!isAuthorized()) stream.close()
   }
 
-  /** Counts the stream against every concurrency limit that applies to its client, or against none if one is reached. */
+  /**
+   * Counts the stream against every concurrency limit that applies to its client, or against none if one is
+   * reached.
+   */
   #acquireSlots(client: StreamClient): Slot[] {
     const taken: Slot[] = []
     for (const slot of this.#listSlots(client)) {
@@ -217,8 +233,8 @@ export class StreamRegistry {
 }
 
 /**
- * Broadcasts the events of one topic, such as a user, and buffers recent ones so that a client can resume with
- * Last-Event-ID.
+ * Broadcasts the events of one topic, such as a user, and buffers recent ones so that a client can resume
+ * with Last-Event-ID.
  */
 export class Channel {
   readonly #id = randomUUID().slice(0, 8)
@@ -274,7 +290,9 @@ export class Channel {
   }
 }
 
-/** The event channels by subject, such as a user. A channel outlives its last stream, to cover a reconnect. */
+/**
+ * The event channels by subject, such as a user. A channel outlives its last stream, to cover a reconnect.
+ */
 export class ChannelRegistry {
   readonly #channels = new Map<string, { channel: Channel; stop: () => void; idleSinceMs: number | null }>()
   readonly #now: () => number
@@ -283,7 +301,10 @@ export class ChannelRegistry {
     this.#now = now
   }
 
-  /** Returns the subject's channel. For a new channel it calls `subscribe`, which must return an unsubscribe function. */
+  /**
+   * Returns the subject's channel. For a new channel it calls `subscribe`, which must return an unsubscribe
+   * function.
+   */
   get(subject: string, subscribe: (channel: Channel) => () => void): Channel {
     // Reset the idle time, so that the channel is not evicted before its stream opens.
     this.touch(subject)
@@ -294,7 +315,10 @@ export class ChannelRegistry {
     return channel
   }
 
-  /** Updates the channel's idle time and evicts old channels. Call it when a stream of the subject opens or closes. */
+  /**
+   * Updates the channel's idle time and evicts old channels. Call it when a stream of the subject opens or
+   * closes.
+   */
   touch(subject: string): void {
     const entry = this.#channels.get(subject)
     if (entry !== undefined) {

@@ -13,8 +13,8 @@ export type RouteFacts = {
   /** The Cache-Control of successful responses. The default is `no-store`. */
   readonly cacheControl?: string
   /**
-   * How the parameter `q` searches products. An `exact` search waits for the search index, a `nearest` one accepts partial
-   * results, and with `either` the parameter `nearest` decides.
+   * How the parameter `q` searches products. An `exact` search waits for the search index, a `nearest` one
+   * accepts partial results, and with `either` the parameter `nearest` decides.
    */
   readonly search?: 'exact' | 'nearest' | 'either'
   /**

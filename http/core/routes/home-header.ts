@@ -3,7 +3,10 @@ import type { AppContext } from '../context.ts'
 import { toVisibleAddress } from './audience.ts'
 import type { HeaderList } from './responses.ts'
 
-/** Returns Souk-Home, which names the shopper's home server, so that clients can call it directly and save a hop. */
+/**
+ * Returns Souk-Home, which names the shopper's home server, so that clients can call it directly and save a
+ * hop.
+ */
 export function homeHeader(shop: AppContext, user: UserId): HeaderList {
   const home = shop.node.getHomeAddress(user)
   return home === null ? {} : { 'Souk-Home': `${home.node} ${toVisibleAddress(shop, home).url}` }

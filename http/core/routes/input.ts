@@ -26,7 +26,9 @@ const nameLengthMax = 100
 
 const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
 
-/** Returns one error per invalid field. Unknown fields come first, because a typo also makes a field missing. */
+/**
+ * Returns one error per invalid field. Unknown fields come first, because a typo also makes a field missing.
+ */
 export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
   const unknown = issues.flatMap((issue) =>
     issue.code === 'unrecognized_keys'
@@ -56,18 +58,26 @@ export function check<S extends z.ZodType>(schema: S, value: unknown, what: stri
   throw invalidRequest(atField(where, first?.message ?? 'not valid'), errors)
 }
 
-/** Validates a form with the schema of a JSON body. Fields that the schema lacks, such as `next`, are ignored. */
+/**
+ * Validates a form with the schema of a JSON body. Fields that the schema lacks, such as `next`, are ignored.
+ */
 export function checkForm<S extends z.ZodObject>(schema: S, fields: object): z.output<S> {
   const shared = Object.entries(fields).filter(([name]) => Object.hasOwn(schema.shape, name))
   return check(schema, Object.fromEntries(shared), 'form')
 }
 
-/** Checks a body field that repeats a path parameter. @throws `invalid-request` if the two differ. */
+/**
+ * Checks a body field that repeats a path parameter.
+ * @throws `invalid-request` if the two differ.
+ */
 export function requireSameAsPath(field: string, inPath: string, inBody: string | undefined): void {
   if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'does not match the path')
 }
 
-/** @throws `invalid-request` if the query has a parameter that is not in `known`, or repeats one that is not in `lists`. */
+/**
+ * @throws `invalid-request` if the query has a parameter that is not in `known`, or repeats one that is not
+ * in `lists`.
+ */
 export function requireKnownParameters(
   context: Context,
   known: readonly string[],
@@ -99,7 +109,10 @@ export function requireKnownPreconditions(context: Context, known: readonly stri
       throw invalidField(name, 'this endpoint does not evaluate this header')
 }
 
-/** Parses the query, using the first value of each name that is not in `lists`. Ignores unknown names, such as tracking parameters. */
+/**
+ * Parses the query, using the first value of each name that is not in `lists`. Ignores unknown names, such as
+ * tracking parameters.
+ */
 export function readQuery<S extends z.ZodType>(
   context: Context,
   schema: S,
@@ -109,7 +122,10 @@ export function readQuery<S extends z.ZodType>(
   return checkQuery({ ...context.req.query(), ...Object.fromEntries(repeated) }, schema)
 }
 
-/** Validates decoded query parameters. @throws `invalid-request` */
+/**
+ * Validates decoded query parameters.
+ * @throws `invalid-request`
+ */
 export function checkQuery<S extends z.ZodType>(
   query: { readonly [name: string]: string | readonly string[] },
   schema: S,
@@ -128,7 +144,10 @@ export function contentType(context: Context): string {
   return (end < 0 ? header : header.slice(0, end)).trim().toLowerCase()
 }
 
-/** Returns the request's media type. @throws `unsupported-type` if it is not in `accepted`. */
+/**
+ * Returns the request's media type.
+ * @throws `unsupported-type` if it is not in `accepted`.
+ */
 export function requireType<T extends string>(context: Context, accepted: readonly T[]): T {
   const given = contentType(context)
   const type = accepted.find((candidate) => candidate === given)
@@ -156,7 +175,10 @@ function tooLarge(sizeBytesMax: number): SoukError {
   )
 }
 
-/** Maps a connection reset to `invalid-request`, so that a client's disconnect is not logged as a server error. */
+/**
+ * Maps a connection reset to `invalid-request`, so that a client's disconnect is not logged as a server
+ * error.
+ */
 function mapConnectionReset(error: unknown): unknown {
   const isCutOff = error instanceof Error && 'code' in error && error.code === 'ECONNRESET'
   return isCutOff ? new SoukError('invalid-request', 'the body was cut off', {}, { cause: error }) : error
@@ -166,7 +188,10 @@ function checkContentLength(context: Context, sizeBytesMax: number): void {
   if (Number(readHeader(context, 'content-length') ?? 0) > sizeBytesMax) throw tooLarge(sizeBytesMax)
 }
 
-/** Streams the request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
+/**
+ * Streams the request body.
+ * @throws `too-large` beyond the limit, `unsupported-type` if it is compressed.
+ */
 async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerator<Uint8Array> {
   checkContentLength(context, sizeBytesMax)
   const body = context.req.raw.body
@@ -184,7 +209,10 @@ async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerat
   }
 }
 
-/** Reads the whole request body. @throws `too-large` beyond the route's limit, `unsupported-type` if it is compressed. */
+/**
+ * Reads the whole request body.
+ * @throws `too-large` beyond the route's limit, `unsupported-type` if it is compressed.
+ */
 export function readBody(context: Context): Promise<Buffer> {
   return readBytes(context, getRouteFacts(context).bodySizeBytesMax)
 }
@@ -216,7 +244,10 @@ async function readBytes(context: Context, sizeBytesMax = jsonSizeBytesMax): Pro
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Decodes UTF-8. @throws `invalid-request` for a malformed sequence. */
+/**
+ * Decodes UTF-8.
+ * @throws `invalid-request` for a malformed sequence.
+ */
 export function decodeText(bytes: Uint8Array, what: string): string {
   try {
     return utf8.decode(bytes)
@@ -233,8 +264,8 @@ export function decodeText(bytes: Uint8Array, what: string): string {
 /**
  * Parses untrusted JSON.
  *
- * @throws `invalid-request` for bad syntax, deep nesting, prototype keys, infinite numbers, or strings that cannot be
- * stored.
+ * @throws `invalid-request` for bad syntax, deep nesting, prototype keys, infinite numbers, or strings that
+ * cannot be stored.
  */
 export function parseJson(text: string, what: string): unknown {
   let value: unknown
@@ -284,7 +315,10 @@ export async function requireBody(context: Context): Promise<void> {
 
 const noFields = z.strictObject({})
 
-/** Accepts an empty body or `{}`, which many clients send. @throws `invalid-request` for any other body. */
+/**
+ * Accepts an empty body or `{}`, which many clients send.
+ * @throws `invalid-request` for any other body.
+ */
 export async function requireNoBody(context: Context): Promise<void> {
   const bytes = await readBytes(context)
   if (bytes.length === 0) return
@@ -299,7 +333,10 @@ type JsonOptions = {
   readonly isOptional: boolean
 }
 
-/** Reads a JSON body, and passes it to `validate`. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+/**
+ * Reads a JSON body, and passes it to `validate`.
+ * @throws `unsupported-type`, `too-large` or `invalid-request`.
+ */
 export async function readJson<Body>(
   context: Context,
   { types, isOptional }: JsonOptions,
@@ -314,12 +351,18 @@ export async function readJson<Body>(
   return validate(parseJson(decodeText(bytes, 'the body'), 'the body'))
 }
 
-/** Returns the command id `KIND:SHA-256(content)`. Every node computes the same id, so the log deduplicates a retry. */
+/**
+ * Returns the command id `KIND:SHA-256(content)`. Every node computes the same id, so the log deduplicates a
+ * retry.
+ */
 export function computeCommandId(kind: string, content: readonly unknown[]): CommandId {
   return parseCommandId(`${kind}:${createHash('sha256').update(JSON.stringify(content)).digest('hex')}`)
 }
 
-/** Returns the Idempotency-Key header, or undefined without one. @throws `invalid-request` if it is malformed. */
+/**
+ * Returns the Idempotency-Key header, or undefined without one.
+ * @throws `invalid-request` if it is malformed.
+ */
 export function idempotencyKey(context: Context): string | undefined {
   const key = readHeader(context, 'idempotency-key')
   if (key === undefined || keyField.safeParse(key).success) return key
@@ -327,7 +370,10 @@ export function idempotencyKey(context: Context): string | undefined {
   throw invalidField('Idempotency-Key', 'not a valid idempotency key', detail)
 }
 
-/** Parses the path parameter `name`. @throws `not-found` if it is malformed. */
+/**
+ * Parses the path parameter `name`.
+ * @throws `not-found` if it is malformed.
+ */
 export function pathId<T>(context: Context, name: string, parse: (raw: unknown) => T, what: string): T {
   try {
     return parse(context.req.param(name))
@@ -337,8 +383,9 @@ export function pathId<T>(context: Context, name: string, parse: (raw: unknown) 
 }
 
 /**
- * Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower case. Don't use
- * it for Authorization or Content-Type: Node drops their duplicates, which must make the request invalid.
+ * Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower
+ * case. Don't use it for Authorization or Content-Type: Node drops their duplicates, which must make the
+ * request invalid.
  */
 export function readHeader(context: Context, name: string): string | undefined {
   const incoming = getIncoming(context)

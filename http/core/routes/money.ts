@@ -1,11 +1,16 @@
-/** Amounts of money and percentages in the API. The node has minor units, and the codecs here convert both ways. */
+/**
+ * Amounts of money and percentages in the API. The node has minor units, and the codecs here convert both
+ * ways.
+ */
 
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { assert } from '../../../node/util/errors.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
 
-/** An amount that the shop has stored or summed up. It has no limit, so that no row can make a response fail. */
+/**
+ * An amount that the shop has stored or summed up. It has no limit, so that no row can make a response fail.
+ */
 const storedAmount = z.number().openapi({ type: 'integer' })
 
 const moneySchema = z.object({
@@ -35,8 +40,8 @@ export const percentBody = z
 let activeCurrency: Currency | null = null
 
 /**
- * Runs a synchronous parse or encoding, in which the money codecs use `currency`. Zod passes no context to a codec, and
- * schemas are created before the shop's currency is known.
+ * Runs a synchronous parse or encoding, in which the money codecs use `currency`. Zod passes no context to a
+ * codec, and schemas are created before the shop's currency is known.
  */
 export function inCurrency<Result>(currency: Currency, run: () => Result): Result {
   const outer = activeCurrency
@@ -53,7 +58,10 @@ function getCurrency(): Currency {
   return activeCurrency
 }
 
-/** Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the shop's currency. */
+/**
+ * Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the shop's
+ * currency.
+ */
 export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z.input<typeof priceBody>>) {
   return z.codec(schema, storedAmount, {
     encode: (amount) => serializeMoney(amount, getCurrency()),
@@ -79,8 +87,8 @@ export const moneyResponse = createMoneyCodec(moneySchema).openapi('Money')
 export const optionalMoneyResponse = z.union([moneyResponse, z.null()])
 
 /**
- * Serializes a value by its response schema: converts its amounts, and drops the fields that the schema lacks. It costs
- * several times as much as `serializeMoney`, which products, carts and orders therefore use.
+ * Serializes a value by its response schema: converts its amounts, and drops the fields that the schema
+ * lacks. It costs several times as much as `serializeMoney`, which products, carts and orders therefore use.
  */
 export function encode<Schema extends z.ZodType>(
   schema: Schema,

@@ -48,7 +48,10 @@ const security = {
   'shopper or administrator': ['session', 'cookie', 'administrator'],
 } as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
 
-/** Returns an endpoint's OpenAPI security alternatives. Staff roles are listed as scopes, as OpenAPI 3.1 allows. */
+/**
+ * Returns an endpoint's OpenAPI security alternatives. Staff roles are listed as scopes, as OpenAPI 3.1
+ * allows.
+ */
 function toSecurity({ caller, permission }: EndpointMetadata): { [scheme: string]: string[] }[] {
   const roles = permission === undefined ? [] : rolesByPermission[permission]
   return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
@@ -148,7 +151,10 @@ const description =
   '503 means that it did not happen, 504 that its outcome is unknown. ' +
   'Errors are RFC 9457 problem details.'
 
-/** Returns the OpenAPI document of `endpoints`. Call it at most once per app, because it fills the app's registry. */
+/**
+ * Returns the OpenAPI document of `endpoints`. Call it at most once per app, because it fills the app's
+ * registry.
+ */
 export function buildOpenApiDocument(
   shop: AppContext,
   endpoints: readonly TaggedEndpoint[],

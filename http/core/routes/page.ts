@@ -30,8 +30,8 @@ export type Page = Route & { readonly summary?: never }
 type PageHandler<Visit> = (visit: Visit) => PageResult
 
 /**
- * Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies the layout.
- * `Facts` is what a page passes between its path and its handler.
+ * Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies
+ * the layout. `Facts` is what a page passes between its path and its handler.
  */
 export function createPageBuilder<Visit, Facts extends [RouteFacts] | [] = [PublicFacts]>(
   wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
@@ -68,8 +68,8 @@ export async function serveVisitor(shop: AppContext, context: Context, handler: 
 export const visitors = createPageBuilder(serveVisitor)
 
 /**
- * Defines the console and API reference pages, which need no login. They use the admin layout, or the storefront layout on
- * a port that serves only shoppers.
+ * Defines the console and API reference pages, which need no login. They use the admin layout, or the
+ * storefront layout on a port that serves only shoppers.
  */
 export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, context, handler) => {
   const result = await handler({ shop, context })
@@ -79,7 +79,9 @@ export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, 
   return await render(shop, result, layout)
 })
 
-/** Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body. */
+/**
+ * Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body.
+ */
 export function movedPage(method: Page['method'], path: string, target: string): Page {
   const respond = asPage(({ responses }, { req }) =>
     responses.empty(308, { Location: target + new URL(req.url).search }),
@@ -88,8 +90,8 @@ export function movedPage(method: Page['method'], path: string, target: string):
 }
 
 /**
- * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home` header, which
- * names their home server.
+ * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home`
+ * header, which names their home server.
  */
 export async function renderStorefront(visit: Visit, result: View | Response): Promise<Response> {
   const { shop, shopper } = visit
@@ -97,7 +99,10 @@ export async function renderStorefront(visit: Visit, result: View | Response): P
   return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
 }
 
-/** Renders a view with the visitor's name in its header. It corrects the name's cookie, as after a logout on another device. */
+/**
+ * Renders a view with the visitor's name in its header. It corrects the name's cookie, as after a logout on
+ * another device.
+ */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
   const profile = hasAccount(shopper)
     ? (view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
@@ -165,7 +170,8 @@ export const securityHeaders = {
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Origin-Agent-Cluster': '?1',
-  // With `no-referrer`, browsers send `Origin: null`, which can fail the CSRF check. Only a read-only page sets it.
+  // With `no-referrer`, browsers send `Origin: null`, which can fail the CSRF check. Only a read-only page
+  // sets it.
   'Referrer-Policy': 'same-origin',
   'X-Content-Type-Options': 'nosniff',
   'X-DNS-Prefetch-Control': 'off',
@@ -226,7 +232,10 @@ export function seeOther(shop: AppContext, location: string, ...cookies: string[
   return response
 }
 
-/** Reads a multipart form. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+/**
+ * Reads a multipart form.
+ * @throws `unsupported-type`, `too-large` or `invalid-request`.
+ */
 export async function readMultipart(context: Context): Promise<FormData> {
   requireType(context, ['multipart/form-data'])
   const bytes = await readUpload(context)

@@ -279,7 +279,9 @@ function createHeaders(code: ErrorCode, data: ErrorData, retryAfterSeconds?: num
   }
 }
 
-/** Builds an RFC 9457 problem. Its standard fields, such as `title`, override keys of the same name in `data`. */
+/**
+ * Builds an RFC 9457 problem. Its standard fields, such as `title`, override keys of the same name in `data`.
+ */
 function problem(code: ErrorCode, message: Message, data: ErrorData, retryAfterSeconds?: number): Problem {
   const { status, title } = problemKinds[code]
   const body = { ...data, type: `/problems/${code}`, title, status, detail: formatMessage(message) }
@@ -294,8 +296,8 @@ export function toProblem({ code, message, source, data, retryAfterSeconds }: So
 }
 
 /**
- * Converts any error to a problem. An unexpected error is logged with the fields of `about` and a request id, and the
- * client sees only that id.
+ * Converts any error to a problem. An unexpected error is logged with the fields of `about` and a request id,
+ * and the client sees only that id.
  */
 export function toProblemOrInternal(logger: Logger, error: unknown, about: object): Problem {
   if (isSoukError(error) && error.code !== 'internal') return toProblem(error)

@@ -55,12 +55,18 @@ export const dryRunQuery = z.object({ dryRun: flagSchema.optional() })
 /** The query of an export. */
 export const exportQuery = z.object({ format: z.enum(['csv', 'jsonl']).default('csv') })
 
-/** The schema of a read-only field. It is accepted and ignored, so a client can send a response back with PUT or PATCH. */
+/**
+ * The schema of a read-only field. It is accepted and ignored, so a client can send a response back with PUT
+ * or PATCH.
+ */
 export const readOnlyField = z
   .unknown()
   .optional()
   .describe('Read-only. Accepted and ignored, so that a response can be sent back')
-/** The schema of an optional body field that repeats the id in the URL path. Handlers check it with `requireSameAsPath`. */
+/**
+ * The schema of an optional body field that repeats the id in the URL path. Handlers check it with
+ * `requireSameAsPath`.
+ */
 export const pathField = z.string().optional().describe('If present, it must match the path')
 
 /** A validated email in a request body, as it is stored. */
@@ -72,7 +78,10 @@ export const emailField = z
   .refine(isEmail, 'not a valid email address')
   .openapi({ format: 'idn-email' })
 
-/** Returns the schema of a request's object, under its name in the OpenAPI document. It rejects unknown fields. */
+/**
+ * Returns the schema of a request's object, under its name in the OpenAPI document. It rejects unknown
+ * fields.
+ */
 export function requestObject<Shape extends z.ZodRawShape>(name: string, shape: Shape) {
   return z.strictObject(shape).openapi(name)
 }

@@ -25,8 +25,8 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
 }
 
 /**
- * Creates responses with the headers Souk-Node and Souk-Catalog-Version. A Hono middleware could add the headers too, but
- * it would take longer than a catalog query.
+ * Creates responses with the headers Souk-Node and Souk-Catalog-Version. A Hono middleware could add the
+ * headers too, but it would take longer than a catalog query.
  */
 export class ResponseFactory {
   readonly #node: NodeApi
@@ -47,7 +47,10 @@ export class ResponseFactory {
     return new Response(body, { status, headers })
   }
 
-  /** Creates a text response. A large one is marked for compression, unless it has an ETag, which is per encoding. */
+  /**
+   * Creates a text response. A large one is marked for compression, unless it has an ETag, which is per
+   * encoding.
+   */
   #text(text: string, status: number, headers: HeaderList): Response {
     if ('ETag' in headers || !isWorthCompressing(text)) return this.raw(text, status, headers)
     headers['Vary'] = 'Accept-Encoding'
@@ -103,8 +106,8 @@ export class ResponseFactory {
 type Page<Item, Cursor> = { readonly items: readonly Item[]; readonly next: Cursor | null }
 
 /**
- * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the download starts, so
- * that its failure still gets an error response.
+ * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the
+ * download starts, so that its failure still gets an error response.
  */
 export async function* formatPages<Item, Cursor>(
   first: Page<Item, Cursor>,

@@ -20,10 +20,14 @@ export type Route = RouteSpec & {
   readonly respond: (shop: AppContext, context: Context) => Response | Promise<Response>
 }
 
-/** The rate limit cost of waiting for the version in Souk-Catalog-Version. A waiting request occupies memory. */
+/**
+ * The rate limit cost of waiting for the version in Souk-Catalog-Version. A waiting request occupies memory.
+ */
 const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
 
-/** Registers routes, and enforces their facts. A literal segment of a path takes precedence over a parameter. */
+/**
+ * Registers routes, and enforces their facts. A literal segment of a path takes precedence over a parameter.
+ */
 export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
   // `~` sorts after every character of a literal segment.
   const ranked = routes.map((route) => ({ route, rank: toRouterPath(route.path).replace(/:\w+/g, '~') }))
@@ -34,14 +38,16 @@ function serve(shop: AppContext, spec: Route): void {
   const { path, cost, permission, cacheControl } = spec
   const recorder = shop.metrics.route(spec.method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const route = { spec, recorder }
-  // The route's own factory adds Cache-Control, because adding a header to a finished Response converts all its headers.
+  // The route's own factory adds Cache-Control, because adding a header to a finished Response converts all
+  // its headers.
   const own =
     cacheControl === undefined
       ? shop
       : withI18n({ ...shop, responses: new ResponseFactory(shop.node, cacheControl) })
   const handler: Handler = (context) => spec.respond(own, context)
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
-  // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in memory.
+  // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in
+  // memory.
   const mayList =
     spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
   const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
@@ -72,7 +78,10 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
   }
 }
 
-/** Delays a handler that may list products while the node loads its product lists, or its search index, into memory. */
+/**
+ * Delays a handler that may list products while the node loads its product lists, or its search index, into
+ * memory.
+ */
 function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handler): Handler {
   return (context) => {
     // All values of a repeated parameter count, whichever of them the handler uses.
@@ -91,7 +100,10 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
 
 const turns = new KeyedMutex<AppContext>()
 
-/** Resolves for one caller per event loop tick. Otherwise all requests that arrived during a load would run in one tick. */
+/**
+ * Resolves for one caller per event loop tick. Otherwise all requests that arrived during a load would run in
+ * one tick.
+ */
 async function waitForTurn(shop: AppContext): Promise<void> {
   using _lock = await turns.lock(shop)
   await setImmediate()
@@ -100,7 +112,10 @@ async function waitForTurn(shop: AppContext): Promise<void> {
 /** How long a request waits for the product lists or the search index. */
 const preparingTimeoutMs = 20_000
 
-/** Awaits `preparing`. @throws `overloaded` after `preparingTimeoutMs` */
+/**
+ * Awaits `preparing`.
+ * @throws `overloaded` after `preparingTimeoutMs`
+ */
 async function limitWait(preparing: Promise<unknown>): Promise<void> {
   const timeout = Promise.withResolvers<never>()
   const reject = (): void => timeout.reject(overloaded('this node is still building its search index'))

@@ -18,7 +18,10 @@ type Singleton<Stored, Body extends z.ZodType> = Operations & {
   readonly body: Body
   readonly response: z.ZodType
   readonly read: (shop: AppContext) => Stored | Promise<Stored>
-  /** Stores the body, and returns what it stored. `ifMatch` is the revision that the header requires, or null for any. */
+  /**
+   * Stores the body, and returns what it stored. `ifMatch` is the revision that the header requires, or null
+   * for any.
+   */
   readonly write: (request: AdminRequest<Body>, ifMatch: number | null) => Promise<Stored>
   /** Returns the response body. By default it is the value. */
   readonly serialize?: (stored: Stored, shop: AppContext) => unknown
@@ -58,7 +61,10 @@ type Conversion<Value, Json> = {
 type SettingOptions<Value, Shape extends z.ZodRawShape> = Operations & {
   /** The name of its schema in the OpenAPI document. */
   readonly name: string
-  /** The fields of its JSON, besides `revision`. Unless they are those of the value, it needs `fromJson` and `toJson`. */
+  /**
+   * The fields of its JSON, besides `revision`. Unless they are those of the value, it needs `fromJson` and
+   * `toJson`.
+   */
   readonly fields: Shape
   /** Replaces `settings.write`, for a setting with rules beyond its schema. */
   readonly write?: (shop: AppContext, value: Value, revision: number, staff: Staff) => Promise<number>

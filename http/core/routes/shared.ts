@@ -1,6 +1,6 @@
 /**
- * Defines the routes whose response is the same for everybody. The node caches them, and a CDN may. Their handlers can't
- * see the visitor, and can read only what the cache tracks.
+ * Defines the routes whose response is the same for everybody. The node caches them, and a CDN may. Their
+ * handlers can't see the visitor, and can read only what the cache tracks.
  */
 
 import type { z } from '@hono/zod-openapi'
@@ -33,8 +33,9 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
 }
 
 /**
- * Every cache may keep a page, but must revalidate it, so that its prices are never older than the node's. nginx keeps
- * nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in the past.
+ * Every cache may keep a page, but must revalidate it, so that its prices are never older than the node's.
+ * nginx keeps nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in
+ * the past.
  */
 const pageHeaders = { ...securityHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
@@ -48,7 +49,10 @@ export function toHtmlRepresentation(content: Html, headers: HeaderList): Repres
 }
 
 type PageFacts = PublicFacts & {
-  /** Does slow work in steps before the page is rendered. Returns null if there is none, so that the rendering is metered. */
+  /**
+   * Does slow work in steps before the page is rendered. Returns null if there is none, so that the rendering
+   * is metered.
+   */
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
@@ -57,7 +61,10 @@ type SharedHandler = (visit: SharedVisit) => View | Representation
 /** A shared page with its parts, from which a preview renders it in another look. */
 export type SharedPage = Page & Pick<PageFacts, 'prepare'> & { readonly handler: SharedHandler }
 
-/** Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an address. */
+/**
+ * Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an
+ * address.
+ */
 export function sharedPage(path: string, facts: PageFacts, handler: SharedHandler): SharedPage {
   const { prepare } = facts
   const serve: Page['respond'] = async (shop, context) => {
@@ -106,8 +113,8 @@ function withHeaders(defaults: Readonly<HeaderList>, representation: Representat
 const fileHeaders = { 'X-Content-Type-Options': 'nosniff' }
 
 /**
- * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are tracked, so
- * what the handler loads after it must never change.
+ * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are
+ * tracked, so what the handler loads after it must never change.
  */
 export function sharedFile(
   path: string,

@@ -9,7 +9,10 @@ export const streamEndpoint = {
   responses: { 200: { 'text/event-stream': z.string() } },
 } as const
 
-/** Opens an event stream that starts with `first`. `listen` attaches the source and returns its unsubscribe function. */
+/**
+ * Opens an event stream that starts with `first`. `listen` attaches the source and returns its unsubscribe
+ * function.
+ */
 export function openStream(
   shop: AppContext,
   context: Context,
@@ -48,7 +51,8 @@ export async function eventStreamResponse(
   const { channels } = shop
   const { subject, subscribe, snapshot } = source
   const channel = channels.get(subject, subscribe)
-  // Read the newest event id before taking the snapshot, so that an event in between is sent twice instead of lost.
+  // Read the newest event id before taking the snapshot, so that an event in between is sent twice instead of
+  // lost.
   const id = channel.newest
   const current = await snapshot()
   const missed = channel.since(context.req.header('last-event-id') ?? '')

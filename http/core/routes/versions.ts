@@ -26,13 +26,19 @@ export function toEtagHeader(revision: number | string): { ETag: string } {
   return { ETag: `"${revision}"` }
 }
 
-/** Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches. */
+/**
+ * Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that
+ * never matches.
+ */
 export function readIfMatch(context: Context): number | null {
   const tag = context.req.header('if-match')?.trim() ?? '*'
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? unmatchedRevision)
 }
 
-/** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */
+/**
+ * Waits briefly for a catalog version.
+ * @throws `behind` if this node does not reach it.
+ */
 export async function requireVersion(shop: AppContext, version: number): Promise<void> {
   if (await waitForVersion(shop, version)) return
   const catalogVersion = shop.node.catalog.version()

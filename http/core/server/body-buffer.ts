@@ -16,12 +16,18 @@ type PendingBody = {
   readonly isUpload: boolean
   /** Whether the request was passed to the app, which reads the rest of the body. */
   isDispatched: boolean
-  /** When the current window for measuring throughput began. `bytesRead` is the socket's byte count at that time. */
+  /**
+   * When the current window for measuring throughput began. `bytesRead` is the socket's byte count at that
+   * time.
+   */
   sinceMs: number
   bytesRead: number
 }
 
-/** Receives complete requests. `isUpload` tells those that are held to a minimum throughput instead of a fixed timeout. */
+/**
+ * Receives complete requests. `isUpload` tells those that are held to a minimum throughput instead of a fixed
+ * timeout.
+ */
 type Receiver = {
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void
   readonly isUpload: (request: IncomingMessage) => boolean
@@ -51,8 +57,8 @@ function isFull(request: IncomingMessage): boolean {
 }
 
 /**
- * Holds a request back until its body has arrived, so that slow senders do not count toward the limit of requests in
- * flight. Times out slow bodies.
+ * Holds a request back until its body has arrived, so that slow senders do not count toward the limit of
+ * requests in flight. Times out slow bodies.
  */
 export class BodyBuffer {
   readonly #context: Dependencies

@@ -22,7 +22,10 @@ const clientIdLength = 16
 /** Private IP ranges. Only their requests trigger the untrusted-proxy warning, so internet clients cannot. */
 const privateRanges = ['loopback', 'private', 'uniqueLocal']
 
-/** Returns the canonical form of an IP address, with IPv4-mapped addresses as IPv4. Null if `text` is not an IP address. */
+/**
+ * Returns the canonical form of an IP address, with IPv4-mapped addresses as IPv4. Null if `text` is not an
+ * IP address.
+ */
 function canonicalize(text: string): string | null {
   if (isIPv4(text)) return text
   // Strip the IPv6 zone id, because ipaddr.js rejects some of them, such as `%br-1`.
@@ -36,7 +39,10 @@ function parseForwardedEntry(entry: string): string | null {
   return canonicalize(address)
 }
 
-/** Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned unchanged. */
+/**
+ * Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned
+ * unchanged.
+ */
 function toNetwork(address: string): string {
   if (!address.includes(':')) return address
   const [first = 0, second = 0, third = 0, fourth = 0] = ipaddr.IPv6.parse(address).parts
@@ -49,8 +55,8 @@ export function toSite(network: string): string {
 }
 
 /**
- * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail addresses cost nothing, so
- * it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48.
+ * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail
+ * addresses cost nothing, so it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48.
  */
 export function computeClientId(signer: TokenSigner, network: string): string {
   // Nodes may list their keys in any order.
@@ -61,7 +67,9 @@ export function computeClientId(signer: TokenSigner, network: string): string {
 export class ClientIpResolver {
   readonly #options: ClientOptions
   readonly #logger: Logger
-  /** Whether recent addresses are trusted proxies. `BlockList.check` creates a native object for each call. */
+  /**
+   * Whether recent addresses are trusted proxies. `BlockList.check` creates a native object for each call.
+   */
   readonly #verdicts = new LruMap<string, boolean>(1_000)
   #hasWarned = false
 
@@ -97,18 +105,24 @@ export class ClientIpResolver {
     return isTrusted
   }
 
-  /** Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL. */
+  /**
+   * Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL.
+   */
   isSecure(incoming: Incoming | undefined): boolean {
     if (incoming?.socket.encrypted === true) return true
     if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
-      // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the forger's cookie.
+      // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the
+      // forger's cookie.
       const [scheme = ''] = String(incoming.headers['x-forwarded-proto'] ?? '').split(',', 1)
       if (/^\s*https?\s*$/i.test(scheme)) return scheme.trim().toLowerCase() === 'https'
     }
     return this.#options.isPublicUrlSecure
   }
 
-  /** Returns the rightmost untrusted address in X-Forwarded-For. Entries to its left could be forged by the client. */
+  /**
+   * Returns the rightmost untrusted address in X-Forwarded-For. Entries to its left could be forged by the
+   * client.
+   */
   #lastUntrusted(chain: string, direct: string): string {
     let client = direct
     for (const entry of chain.split(',').reverse()) {

@@ -4,17 +4,20 @@ import { brotliCompress, brotliCompressSync, constants, gzip, gzipSync } from 'n
 /** A supported Content-Encoding. */
 export type Encoding = 'br' | 'gzip'
 
-/** The minimum length of a response body that gets compressed. A shorter body fits one network packet anyway. */
+/**
+ * The minimum length of a response body that gets compressed. A shorter body fits one network packet anyway.
+ */
 const lengthMin = 1_200
 /**
- * A finished Brotli compressor keeps its input and its last output chunk until the next full garbage collection
- * (findings/node-brotli-retains-buffers.sh). So chunks are small, and texts share one input buffer.
+ * A finished Brotli compressor keeps its input and its last output chunk until the next full garbage
+ * collection (findings/node-brotli-retains-buffers.sh). So chunks are small, and texts share one input
+ * buffer.
  */
 const chunkSize = 4_096
 const input = Buffer.allocUnsafeSlow(256 * 1024)
 /**
- * Compression levels for dynamic responses. Level 3 takes 0.2 ms per page, and one level higher doubles that to save 5%.
- * Level 1 takes half the time for 8% more bytes, which suits a response that is sent only once.
+ * Compression levels for dynamic responses. Level 3 takes 0.2 ms per page, and one level higher doubles that
+ * to save 5%. Level 1 takes half the time for 8% more bytes, which suits a response that is sent only once.
  */
 const levels = { cached: 3, once: 1 } as const
 /** Levels for static files, which are compressed once. */
@@ -85,7 +88,10 @@ export function textLength(response: Response): number {
   return texts.get(response)?.length ?? 0
 }
 
-/** Compresses the response if it is marked as compressible and the Accept-Encoding header `accepted` allows it. */
+/**
+ * Compresses the response if it is marked as compressible and the Accept-Encoding header `accepted` allows
+ * it.
+ */
 export function compressResponse(response: Response, accepted: string | string[] | undefined): Response {
   const text = texts.get(response)
   const encoding = text === undefined ? null : negotiateEncoding(accepted)

@@ -19,7 +19,10 @@ type SendProgress = { sentBytes: number; sinceMs: number }
 type Holder = { count: number; readonly closable: Set<Socket> }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
 
-/** Returns the bytes that the socket has passed to the kernel. `bytesWritten` alone includes those still buffered. */
+/**
+ * Returns the bytes that the socket has passed to the kernel. `bytesWritten` alone includes those still
+ * buffered.
+ */
 function countSentBytes({ bytesWritten, writableLength }: Socket): number {
   return bytesWritten - writableLength
 }
@@ -135,7 +138,10 @@ export class ConnectionLimiter {
     if (holder.count === 0) this.#holders.delete(key)
   }
 
-  /** Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the connection below it. */
+  /**
+   * Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the
+   * connection below it.
+   */
   watchOutput(socket: Socket): void {
     this.#output.set(socket, { sentBytes: 0, sinceMs: this.#monotonicMs() })
     socket.once('close', () => this.#output.delete(socket))

@@ -18,20 +18,26 @@ function parseResource(url: string): string | undefined {
   return /^\/api\/([a-z-]+)(?=[/?]|$)/.exec(url)?.[1]
 }
 
-/** Implements CORS for the store API. Cross-origin clients must use bearer tokens, because cookies are never allowed. */
+/**
+ * Implements CORS for the store API. Cross-origin clients must use bearer tokens, because cookies are never
+ * allowed.
+ */
 export class Cors {
   readonly #origins: ReadonlySet<string>
   readonly #resources: ReadonlySet<string | undefined>
 
-  /** `origins` are the allowed origins, spelled as in the Origin header. `paths` are the endpoints they may call. */
+  /**
+   * `origins` are the allowed origins, spelled as in the Origin header. `paths` are the endpoints they may
+   * call.
+   */
   constructor(origins: readonly string[], paths: readonly string[]) {
     this.#origins = new Set(origins)
     this.#resources = new Set(paths.map(parseResource).filter((subject) => subject !== undefined))
   }
 
   /**
-   * Sets the CORS headers. Responds to a preflight request and returns true. Returns false for any other request. `Vary:
-   * Origin` is unnecessary, because caches must revalidate every API response.
+   * Sets the CORS headers. Responds to a preflight request and returns true. Returns false for any other
+   * request. `Vary: Origin` is unnecessary, because caches must revalidate every API response.
    */
   handle({ headers, method, url = '' }: IncomingMessage, response: ServerResponse): boolean {
     const { origin } = headers

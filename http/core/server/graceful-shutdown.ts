@@ -5,15 +5,26 @@ import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promi
 /** How long a stopping node waits for requests in flight. */
 const closeGraceMs = 10_000
 
-/** At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is empty. */
+/**
+ * At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is
+ * empty.
+ */
 const idleIterationMs = 0.05
-/** How long shutdown waits for the TCP accept queue to empty. On a busy node, the queue may never be empty. */
+/**
+ * How long shutdown waits for the TCP accept queue to empty. On a busy node, the queue may never be empty.
+ */
 const acceptQueueWaitMs = 200
-/** During shutdown, idle keep-alive connections are closed after this delay, which lets requests in transit arrive. */
+/**
+ * During shutdown, idle keep-alive connections are closed after this delay, which lets requests in transit
+ * arrive.
+ */
 export const idleAfterMs = 250
 const pollIntervalMs = 25
 
-/** Stops listening once the accept queue is empty, as the kernel would reset queued connections. Closes no others. */
+/**
+ * Stops listening once the accept queue is empty, as the kernel would reset queued connections. Closes no
+ * others.
+ */
 export async function closePort(listener: Listener): Promise<void> {
   let accepted = 0
   const count = (): void => void (accepted += 1)
@@ -25,7 +36,8 @@ export async function closePort(listener: Listener): Promise<void> {
     if (accepted === before && performance.now() - beganMs < idleIterationMs) break
   }
   listener.off('connection', count)
-  // Stop listening only. `http.Server.close` would also close idle connections, where a request may be in transit.
+  // Stop listening only. `http.Server.close` would also close idle connections, where a request may be in
+  // transit.
   Listener.prototype.close.call(listener)
 }
 
@@ -65,7 +77,10 @@ export class GracefulShutdown {
   }
 }
 
-/** Returns a response class that disables keep-alive during shutdown, also for requests that arrived before it. */
+/**
+ * Returns a response class that disables keep-alive during shutdown, also for requests that arrived before
+ * it.
+ */
 export function createResponseClass(shutdown: GracefulShutdown): typeof ServerResponse {
   return class<Request extends IncomingMessage> extends ServerResponse<Request> {
     override writeHead(status: number, reason?: unknown, headers?: unknown): this {

@@ -10,13 +10,17 @@ import { RenderQueue } from './render-queue.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 /**
- * How long one event loop tick serves new requests before it rejects the rest with 503. In this time it can serve several
- * hundred requests, whose writes share one disk flush.
+ * How long one event loop tick serves new requests before it rejects the rest with 503. In this time it can
+ * serve several hundred requests, whose writes share one disk flush.
  */
 export const tickBudgetMs = 150
-/** The first this many requests of an event loop tick are served even if the tick has exceeded `tickBudgetMs`. */
+/**
+ * The first this many requests of an event loop tick are served even if the tick has exceeded `tickBudgetMs`.
+ */
 export const tickRequestsMin = 64
-/** The most requests that may wait for the disk or another member at once. Each takes about 20 kB of memory. */
+/**
+ * The most requests that may wait for the disk or another member at once. Each takes about 20 kB of memory.
+ */
 export const requestsInFlightMax = 2_000
 
 /** The paths that load shedding never rejects, because operators need them during an overload. */
@@ -68,8 +72,9 @@ export class LoadShedder {
   }
 
   /**
-   * Returns whether to reject the request. Call it once per request, before any other work. Each event loop tick reads all
-   * requests that arrived during the previous tick, serves them for `tickBudgetMs`, and sheds the rest.
+   * Returns whether to reject the request. Call it once per request, before any other work. Each event loop
+   * tick reads all requests that arrived during the previous tick, serves them for `tickBudgetMs`, and sheds
+   * the rest.
    */
   shouldShed(url: string): boolean {
     if (!this.#isInTick) this.#beginTick()

@@ -22,14 +22,18 @@ export class RequestMetrics {
     labelNames: ['problem'],
     registers: [this.#registry],
   })
-  /** The Node.js process metrics. Created at the first scrape, because collecting them costs CPU time in the background. */
+  /**
+   * The Node.js process metrics. Created at the first scrape, because collecting them costs CPU time in the
+   * background.
+   */
   #process: Registry | null = null
   /** Requests that match no route. */
   readonly noRoute = this.route('*', '*')
 
   constructor(node: NodeApi) {
     this.#node = node
-    // Start each counter at 0. Prometheus computes increases between samples, so it would otherwise miss the first error.
+    // Start each counter at 0. Prometheus computes increases between samples, so it would otherwise miss the
+    // first error.
     for (const problem of Object.keys(problemKinds)) this.#problems.inc({ problem }, 0)
   }
 
@@ -45,7 +49,10 @@ export class RequestMetrics {
     return { method, path, observe }
   }
 
-  /** Counts a request rejected before routing. The route label `refused` keeps it out of real routes' latencies. */
+  /**
+   * Counts a request rejected before routing. The route label `refused` keeps it out of real routes'
+   * latencies.
+   */
   countRejection(status: number): void {
     this.#durations.observe({ method: '*', route: 'refused', status }, 0)
     if (status >= 500) this.#node.statsHistory.countFailure()
@@ -62,7 +69,9 @@ export class RequestMetrics {
   }
 }
 
-/** Creates the Node.js process metrics. They are sampled only once a second, to save CPU time on an idle node. */
+/**
+ * Creates the Node.js process metrics. They are sampled only once a second, to save CPU time on an idle node.
+ */
 function createProcessMetrics(): Registry {
   const register = new Registry()
   const intervalMs = 1_000

@@ -129,7 +129,10 @@ export class PublicPorts {
     this.#log = new ThrottledLog(shop.logger, throttledLogIntervalMs, () => performance.now())
   }
 
-  /** Checks that the ports can be bound, and opens them later. @throws The system's error, such as EADDRINUSE. */
+  /**
+   * Checks that the ports can be bound, and opens them later.
+   * @throws The system's error, such as EADDRINUSE.
+   */
   async start(): Promise<void> {
     const { https, redirect } = this.#addresses
     for (const address of [...https, ...redirect]) {

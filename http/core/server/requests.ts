@@ -8,7 +8,9 @@ import { inTrace, newTrace, parseTraceparent } from './trace.ts'
 
 type Served = { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined }
 
-/** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
+/**
+ * Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data.
+ */
 function logResponse(
   { logger }: AppContext,
   { method, path }: RouteRecorder,
@@ -19,7 +21,10 @@ function logResponse(
   logger.debug({ method, route: path, status, durationMs: rounded, trace: traceId, home }, 'served a request')
 }
 
-/** Serves a request from the response cache, with metrics and logging. Returns false to leave it to the router. */
+/**
+ * Serves a request from the response cache, with metrics and logging. Returns false to leave it to the
+ * router.
+ */
 export function serveCached(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
   const beganMs = performance.now()
   const route = shop.cache.serve(request, response)

@@ -20,8 +20,8 @@ const entrySizeBytesMax = 1024 * 1024
 /** The memory that an entry takes besides its body, and that each of its reads adds. */
 const [entryOverheadBytes, readSizeBytes] = [3_000, 100]
 /**
- * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The host counts too: a read whose
- * key is a substring of the URL keeps all of it in memory.
+ * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The host counts
+ * too: a read whose key is a substring of the URL keeps all of it in memory.
  */
 const urlLengthMax = 512
 /** How many URLs are remembered that a full cache has turned away. */
@@ -38,13 +38,18 @@ export type Representation = {
   readonly headers?: Readonly<HeaderList>
 }
 
-/** Creates a representation for a client that accepts `encoding`. A Response, such as a redirect, is sent and not cached. */
+/**
+ * Creates a representation for a client that accepts `encoding`. A Response, such as a redirect, is sent and
+ * not cached.
+ */
 type Render = (encoding: Encoding | null) => Representation | Response | Promise<Representation>
 
 type Entry = {
   readonly route: ServedRoute
   readonly reads: ReadSet
-  /** A text becomes bytes only when it is cached, because buffers make V8 run full garbage collections sooner. */
+  /**
+   * A text becomes bytes only when it is cached, because buffers make V8 run full garbage collections sooner.
+   */
   readonly body: Representation['body']
   /** The headers that describe the body, which a 304 omits. */
   readonly contentHeaders: HeaderList
@@ -81,13 +86,18 @@ function toEntry(
   return { route, reads, body, contentHeaders, headers }
 }
 
-/** The one cache of a node for pages, API responses, assets and images. `README.md` in `http/` has the design. */
+/**
+ * The one cache of a node for pages, API responses, assets and images. `README.md` in `http/` has the design.
+ */
 export class ResponseCache {
   /** How many requests got a cached response, and for how many one was rendered. */
   readonly counts = { hits: 0, misses: 0 }
   readonly #deps: Dependencies
   readonly #rendered = new LruMap<string, Entry>(cacheSizeBytesMax)
-  /** The routes on the `files` budget have their own limit, so that photos and cheap requests can't evict pages. */
+  /**
+   * The routes on the `files` budget have their own limit, so that photos and cheap requests can't evict
+   * pages.
+   */
   readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
   readonly #refused = new LruMap<string, true>(refusedMax)
 
@@ -100,8 +110,8 @@ export class ResponseCache {
   }
 
   /**
-   * Serves a request without the router, if its response is cached and none of its sources has changed. Returns the route, or
-   * null if the request is left to the router.
+   * Serves a request without the router, if its response is cached and none of its sources has changed.
+   * Returns the route, or null if the request is left to the router.
    */
   serve(request: IncomingMessage, response: ServerResponse): ServedRoute | null {
     const { node, clientIps, limiter } = this.#deps
@@ -113,7 +123,8 @@ export class ResponseCache {
     const wanted = headers['souk-catalog-version']
     if (wanted !== undefined && !(/^\d+$/.test(String(wanted)) && Number(wanted) <= node.catalog.version()))
       return null
-    // A hit costs as little as a file, whatever its route. So a client that has used up its searches still gets cached pages.
+    // A hit costs as little as a file, whatever its route. So a client that has used up its searches still
+    // gets cached pages.
     const client = { address: clientIps.resolve(request) }
     if (limiter.waitMs('files', client) > 0) return null
     const { cost } = entry.route.spec
@@ -124,7 +135,10 @@ export class ResponseCache {
     return entry.route
   }
 
-  /** Responds from the cache if all that the response has read is still the same. Otherwise renders it, and caches it. */
+  /**
+   * Responds from the cache if all that the response has read is still the same. Otherwise renders it, and
+   * caches it.
+   */
   respond(context: Context, render: Render): Response | Promise<Response> {
     const encoding = negotiateEncoding(readHeader(context, 'accept-encoding'))
     const { url } = context.req
@@ -162,7 +176,10 @@ export class ResponseCache {
     return this.#files.get(key) ?? this.#rendered.get(key)
   }
 
-  /** Once it is full, the cache admits a response only on its second request, so that a crawler evicts nothing. */
+  /**
+   * Once it is full, the cache admits a response only on its second request, so that a crawler evicts
+   * nothing.
+   */
   #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
     const sizeBytes = Buffer.byteLength(entry.body) + entryOverheadBytes + entry.reads.size * readSizeBytes
     if (sizeBytes > entrySizeBytesMax) return

@@ -2,11 +2,14 @@ import type { Result } from 'hono/router'
 import { TrieRouter } from 'hono/router/trie-router'
 
 /**
- * Hono's trie router, which searches only once for each route without parameters. Hono's faster RegExpRouter rejects a
- * literal path that a route with parameters also matches.
+ * Hono's trie router, which searches only once for each route without parameters. Hono's faster RegExpRouter
+ * rejects a literal path that a route with parameters also matches.
  */
 export class CachingRouter<Handler> extends TrieRouter<Handler> {
-  /** The matches by path and method. Only registered routes have an entry, which is null until their first request. */
+  /**
+   * The matches by path and method. Only registered routes have an entry, which is null until their first
+   * request.
+   */
   readonly #matches = new Map<string, Map<string, Result<Handler> | null>>()
 
   /** Adds a route. Add all routes before the first `match`. */

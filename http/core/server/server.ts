@@ -22,7 +22,9 @@ import { createFetchHandler, serveCached } from './requests.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 import { StaticError } from './static-errors.ts'
 
-/** The idle timeout of keep-alive connections. It exceeds that of common proxies, so the proxy closes first. */
+/**
+ * The idle timeout of keep-alive connections. It exceeds that of common proxies, so the proxy closes first.
+ */
 const keepAliveTimeoutMs = 65_000
 /** The size limit of a request's headers. */
 const headersSizeBytesMax = 16 * 1024
@@ -30,7 +32,10 @@ const headersSizeBytesMax = 16 * 1024
 /** How a node whose files are lost or damaged responds: it rejects every request with `error`. */
 export type Fence = {
   readonly error: SoukError
-  /** Whether a restart would lose no data. While this is false, `/healthz` succeeds, so no supervisor kills the node. */
+  /**
+   * Whether a restart would lose no data. While this is false, `/healthz` succeeds, so no supervisor kills
+   * the node.
+   */
   readonly isSafeToKill: () => boolean
 }
 
@@ -39,14 +44,16 @@ export type HttpServer = Awaited<ReturnType<typeof listen>>
 
 const socketOptions = {
   noDelay: true,
-  // Buffer one byte over the body limit, so that an oversized body fills the buffer and the app then rejects it.
+  // Buffer one byte over the body limit, so that an oversized body fills the buffer and the app then rejects
+  // it.
   highWaterMark: jsonSizeBytesMax + 1,
 }
 
 /** Responds to input that Node's HTTP parser rejects. */
 function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
   shop.logger.debug({ code: error.code }, 'closed a connection after a malformed request')
-  // After a request timeout, close without an error response, which the client could match to its next request.
+  // After a request timeout, close without an error response, which the client could match to its next
+  // request.
   if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     socket.destroy()
     return
@@ -69,7 +76,10 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
 }
 
-/** Responds to a URL that Hono's adapter cannot convert: `*`, a path with a backslash, or a malformed absolute URL. */
+/**
+ * Responds to a URL that Hono's adapter cannot convert: `*`, a path with a backslash, or a malformed absolute
+ * URL.
+ */
 function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
   const reported = isTarget
@@ -119,8 +129,8 @@ export function createHttpServer(
   const options = {
     ServerResponse: createResponseClass(shutdown),
     headersTimeout: timeouts.headersMs,
-    // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer` applies a shorter
-    // timeout to requests other than uploads.
+    // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer`
+    // applies a shorter timeout to requests other than uploads.
     requestTimeout: timeouts.importMs,
     connectionsCheckingInterval: timeouts.checkIntervalMs,
     keepAliveTimeout: keepAliveTimeoutMs,
@@ -147,7 +157,8 @@ export function createHttpServer(
   server.on('connect', (_request: IncomingMessage, socket: Duplex) =>
     rejectSocket(shop, socket, 'CONNECT is not supported'),
   )
-  // Ignore an unknown Expect header (RFC 9110, section 10.1.1), because Node's own 417 has no problem details.
+  // Ignore an unknown Expect header (RFC 9110, section 10.1.1), because Node's own 417 has no problem
+  // details.
   server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) =>
     server.emit('request', request, response),
   )
@@ -159,9 +170,12 @@ const badHost = new StaticError(
   'Use the shop’s URL.',
 )
 
-/** Responds with 400 and returns true if Host is missing or invalid. Hono's adapter would send no response. */
+/**
+ * Responds with 400 and returns true if Host is missing or invalid. Hono's adapter would send no response.
+ */
 function rejectBadHost(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
-  // Supply a default Host header, because HTTP/1.0 has none (RFC 1945) and Hono's Node.js adapter requires it.
+  // Supply a default Host header, because HTTP/1.0 has none (RFC 1945) and Hono's Node.js adapter requires
+  // it.
   if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.node.self.url).host
   if (hasValidHost(request)) return false
   // Close the connection, because a proxy may have parsed the request differently (request smuggling).
@@ -175,7 +189,8 @@ let lastValidHost = ''
 
 function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boolean {
   if (host === undefined) return false
-  // Reject duplicate Host headers: Node uses one, and a proxy may have used the other (RFC 9112, section 3.2).
+  // Reject duplicate Host headers: Node uses one, and a proxy may have used the other (RFC 9112, section
+  // 3.2).
   let count = 0
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at]
@@ -188,7 +203,10 @@ function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boole
   return true
 }
 
-/** Makes the server reject every request after a storage failure. It bypasses the app, which would read the databases. */
+/**
+ * Makes the server reject every request after a storage failure. It bypasses the app, which would read the
+ * databases.
+ */
 export function rejectAll(
   { node, connections }: AppContext,
   server: Server,
@@ -218,7 +236,8 @@ export async function listen(shop: AppContext, host: string, port: number) {
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
-    // First leave the port that this machine's nodes share, so that disconnected clients reconnect to another node.
+    // First leave the port that this machine's nodes share, so that disconnected clients reconnect to another
+    // node.
     await shared?.close()
     shutdown.leave()
   }
@@ -241,7 +260,10 @@ export async function listen(shop: AppContext, host: string, port: number) {
       })
       shared.start()
     },
-    /** Begins a graceful shutdown: releases the shared port, and closes each connection after its next response. */
+    /**
+     * Begins a graceful shutdown: releases the shared port, and closes each connection after its next
+     * response.
+     */
     leave: () => void leave(),
     /** Aborts the requests in flight, releases the shared port, and rejects all later requests. */
     fence: (fence: Fence) => {

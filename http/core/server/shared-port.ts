@@ -25,8 +25,8 @@ const unreadyMs = 5_000
 const probeTimeoutMs = 1_000
 
 /**
- * Listens on a port that the nodes of one machine share, while this node is ready. With SO_REUSEPORT, the kernel balances
- * the connections. Without it, one node listens, and another takes over within a second.
+ * Listens on a port that the nodes of one machine share, while this node is ready. With SO_REUSEPORT, the
+ * kernel balances the connections. Without it, one node listens, and another takes over within a second.
  */
 export class SharedPort {
   readonly #options: SharedPortOptions

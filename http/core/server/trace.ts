@@ -14,7 +14,10 @@ export function inTrace<T>(trace: Trace | undefined, work: () => T): T {
   return trace === undefined ? work() : traces.run(trace, work)
 }
 
-/** Matches a W3C `traceparent` header of a version above 00, which begins like version 00 and may append fields. */
+/**
+ * Matches a W3C `traceparent` header of a version above 00, which begins like version 00 and may append
+ * fields.
+ */
 const laterVersion = /^(?!00|ff)[0-9a-f]{2}(-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2})(?:-.*)?$/
 
 /** Parses a W3C `traceparent` header. Returns undefined if it is missing or malformed. */

@@ -108,7 +108,10 @@ export function listTable(name: string, heads: Cells, rows: readonly Cells[], em
   return rows.length === 0 ? emptyState(empty) : table(name, heads, rows)
 }
 
-/** Renders the buttons that move a row, whose `position` counts from 1. Each sends the new one, so a resubmission changes nothing. */
+/**
+ * Renders the buttons that move a row, whose `position` counts from 1. Each sends the new one, so a
+ * resubmission changes nothing.
+ */
 export function moveButtons(name: string, position: number, count: number, style: string): Html {
   const button = (to: number, arrow: string, label: string): Html =>
     html`<button

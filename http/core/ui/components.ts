@@ -73,7 +73,10 @@ export function definitions(facts: readonly Fact[]): Html[] {
   )
 }
 
-/** Renders a `<dl>` with the CSS class `name` and a row for each fact that is not false, or nothing if there are none. */
+/**
+ * Renders a `<dl>` with the CSS class `name` and a row for each fact that is not false, or nothing if there
+ * are none.
+ */
 export function factList(name: string, facts: readonly (Fact | false)[]): Html {
   const rows = definitions(facts.filter((fact) => fact !== false)).map((fact) => html`<div>${fact}</div>`)
   return rows.length === 0 ? html`` : html`<dl class="${name}">${rows}</dl>`

@@ -57,7 +57,10 @@ export function formatSourceSet(image: ImageUrlParts): string {
   return widths.map((width) => `${formatResizedImageUrl(image, width)} ${width}w`).join(', ')
 }
 
-/** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-placeholder`. */
+/**
+ * Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from
+ * `data-placeholder`.
+ */
 export function productImage(
   src: string | null | undefined,
   alt: string,

@@ -1,4 +1,7 @@
-/** Converts the Markdown that staff type to HTML. Only the HTML is stored, and pages sanitize it like any other. */
+/**
+ * Converts the Markdown that staff type to HTML. Only the HTML is stored, and pages sanitize it like any
+ * other.
+ */
 
 import MarkdownIt, { type StateCore, type StateInline } from 'markdown-it'
 import { msg } from './i18n/admin.ts'
@@ -33,7 +36,10 @@ function adaptToPages({ tokens }: StateCore): void {
   }
 }
 
-/** GitHub Flavored Markdown, without the rules that would swallow or distort the text of somebody who does not know it. */
+/**
+ * GitHub Flavored Markdown, without the rules that would swallow or distort the text of somebody who does not
+ * know it.
+ */
 const markdown = new MarkdownIt({ breaks: true, linkify: true }).disable(['code', 'reference'])
 markdown.validateLink = (url) => /^(https?:|mailto:|tel:|\/)/i.test(url)
 markdown.inline.ruler.before('emphasis', 'asterisk', keepAsterisk)
@@ -55,8 +61,9 @@ export const tooComplex = msg(
 )
 
 /**
- * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is returned as it is, and
- * so is the `stored` text if it was not edited: the API and imports may have stored it without any tag.
+ * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is
+ * returned as it is, and so is the `stored` text if it was not edited: the API and imports may have stored it
+ * without any tag.
  */
 export function markdownToHtml(typed: string, stored = ''): string | null {
   // A form normalizes line ends.

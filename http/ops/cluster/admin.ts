@@ -78,7 +78,9 @@ function confirmation(
   return { ...narrowView(`${name}?`, content), title: name }
 }
 
-/** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
+/**
+ * The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove.
+ */
 export const memberPages = [
   adminPage('system').get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
   adminPage('system').post('/admin/cluster/:node/:action', async (visit) => {

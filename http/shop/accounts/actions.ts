@@ -17,8 +17,9 @@ function limitingGuesses<Result>({ shop, context, user }: UserRequest, verify: (
 }
 
 /**
- * Runs `authenticate` (a login, registration or password reset). If the request has a guest session, `authenticate`
- * receives the guest, whose cart and orders are merged into the account. The guest's session is then revoked.
+ * Runs `authenticate` (a login, registration or password reset). If the request has a guest session,
+ * `authenticate` receives the guest, whose cart and orders are merged into the account. The guest's session
+ * is then revoked.
  */
 async function replacingGuest(
   { shop, context }: AppRequest,
@@ -42,8 +43,8 @@ async function replacingGuest(
 export async function register(request: AppRequest, account: z.output<typeof accountBody>, key?: string) {
   const { shop, context } = request
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
-  // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay the
-  // registration to get a session.
+  // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay
+  // the registration to get a session.
   const content = [key, account.email.toLowerCase(), account.password]
   const id = key === undefined ? undefined : computeCommandId('account', content)
   return await replacingGuest(request, (guest) =>
@@ -65,7 +66,8 @@ export async function requestPasswordReset({ shop, context }: AppRequest, email:
 
 /**
  * Sets a new password with a reset token.
- * @throws `forbidden` for an invalid, expired or used token, `unauthorized` for a deleted account, `too-many-requests`
+ * @throws `forbidden` for an invalid, expired or used token, `unauthorized` for a deleted account,
+ * `too-many-requests`
  */
 export async function resetPassword(request: AppRequest, { token, password }: z.output<typeof resetBody>) {
   const { auth, passwordLinks, node } = request.shop
@@ -79,7 +81,10 @@ export async function resetPassword(request: AppRequest, { token, password }: z.
   return await limitingGuesses({ ...request, user: claims.user }, () => replacingGuest(request, reset))
 }
 
-/** Verifies the credentials and merges the request's guest into the account. @throws `unauthorized`, `too-many-requests` */
+/**
+ * Verifies the credentials and merges the request's guest into the account.
+ * @throws `unauthorized`, `too-many-requests`
+ */
 export async function logIn(request: AppRequest, credentials: z.output<typeof loginBody>) {
   const { shop, context } = request
   return await shop.attempts.withPassword(credentials.email, shop.clientIps.of(context), 'unauthorized', () =>
@@ -116,7 +121,10 @@ export async function changeEmail(request: UserRequest, change: z.output<typeof 
   return shop.tokens.issue(user, since)
 }
 
-/** Deletes the account. @throws `forbidden` for a wrong password, `too-many-requests` */
+/**
+ * Deletes the account.
+ * @throws `forbidden` for a wrong password, `too-many-requests`
+ */
 export async function deleteAccount(request: UserRequest, password: string): Promise<void> {
   const { shop, user } = request
   await limitingGuesses(request, () => shop.node.erasures.deleteAccount({ user, password }))

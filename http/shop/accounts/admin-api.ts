@@ -1,7 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
 
-/** Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed. */
+/**
+ * Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed.
+ */
 export const accountExportRoutes = [
   administrator('customers:read').get('/api/admin/accounts/export', {
     summary:
@@ -11,7 +13,8 @@ export const accountExportRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, context }) => {
       const { users } = shop.node
-      // Read the first page before streaming starts, so that a failure can still be sent as an error response.
+      // Read the first page before streaming starts, so that a failure can still be sent as an error
+      // response.
       const first = await users.listAfter(null)
       const texts = async function* (): AsyncGenerator<string> {
         for (let page = first; page.length > 0; page = await users.listAfter(page.at(-1)?.id ?? null))

@@ -1,4 +1,7 @@
-/** The e-mails about an account. They leave out its name, which whoever registered the address may have chosen. */
+/**
+ * The e-mails about an account. They leave out its name, which whoever registered the address may have
+ * chosen.
+ */
 
 import type { ShopEvent } from '../../../node/api.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -11,7 +14,9 @@ import {
   formatZonedTime,
 } from '../../core/ui/mail/content.ts'
 
-/** Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used. */
+/**
+ * Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used.
+ */
 function describeReset({ i18n, branding, passwordLinks }: AppContext, event: ShopEvent): MailDraft | null {
   const link = passwordLinks.forEvent(event)
   if (link === null) return null

@@ -33,7 +33,10 @@ import {
 
 type Session = Omit<AuthenticatedUser, 'sessionsSince'>
 
-/** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
+/**
+ * Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts
+ * cannot read it.
+ */
 function serializeSession(shop: AppContext, token: string | null, session: Session): object {
   const { epoch } = session.assignment
   const home = toVisibleAddress(shop, session.assignment.home)

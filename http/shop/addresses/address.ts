@@ -48,7 +48,10 @@ export type AddressFormOptions = {
   readonly isNeeded?: (country: string, name: PlaceField) => boolean
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
   readonly afterCountry?: Html | ''
-  /** Whether it is a form's second address. The names of its fields then start with `billing.`, and it has no phone. */
+  /**
+   * Whether it is a form's second address. The names of its fields then start with `billing.`, and it has no
+   * phone.
+   */
   readonly isBilling?: boolean
 }
 
@@ -75,7 +78,10 @@ function readStreet({ address = '', address2 = '' }: FormValues): [first: string
   return [first, rest.filter(Boolean).join(', ')]
 }
 
-/** Returns the typed region, unless it was chosen from another country's list: `WA` is Washington or Western Australia. */
+/**
+ * Returns the typed region, unless it was chosen from another country's list: `WA` is Washington or Western
+ * Australia.
+ */
 function readRegion(typed: FormValues, country: string): string {
   const { region = '', [renderedFor]: shown = typed['country'] ?? country } = typed
   return shown !== country && listRegions(shown).some(({ code }) => code === region) ? '' : region
@@ -89,8 +95,9 @@ function describeProblem(i18n: I18n, rules: AddressRules, name: PlaceField, isMi
 }
 
 /**
- * Validates the submitted fields by the rules of the submitted country. `errors` is in form order, and empty when the
- * address is valid. `address` has the valid fields as they are stored, so it can be quoted while the form is incomplete.
+ * Validates the submitted fields by the rules of the submitted country. `errors` is in form order, and empty
+ * when the address is valid. `address` has the valid fields as they are stored, so it can be quoted while the
+ * form is incomplete.
  */
 export function validateAddress(
   i18n: I18n,
@@ -175,7 +182,9 @@ export function shownCountry(i18n: I18n, typed: FormValues, { countries }: Addre
   return (countries?.includes(country) ?? isCountry(country)) ? country : defaultCountry(i18n, countries)
 }
 
-/** Renders the fields of the chosen country, in its order and under its labels, with their values and errors. */
+/**
+ * Renders the fields of the chosen country, in its order and under its labels, with their values and errors.
+ */
 export function addressFields(i18n: I18n, filled: FormState, options: AddressFormOptions = {}): Html {
   const { isBilling = false } = options
   const [prefix, typed] = isBilling ? [billingPrefix, pickBilling(filled.typed)] : ['', filled.typed]
@@ -230,7 +239,10 @@ export function addressInput(i18n: I18n, options: AddressFormOptions): Input<Add
   })
 }
 
-/** Formats an address as the lines of a label. The last one names the country, unless that is `from`, the sender's. */
+/**
+ * Formats an address as the lines of a label. The last one names the country, unless that is `from`, the
+ * sender's.
+ */
 export function addressLines(i18n: I18n, address: Address, from = i18n.shopCountry()): string[] {
   const { country } = address
   const isDomestic = country === undefined || country === from

@@ -22,7 +22,10 @@ export type ReadOptions = {
   readonly isForQuote?: boolean
 }
 
-/** Returns whether the address has neither street nor city, or has everything in `address`, in several lines or parts. */
+/**
+ * Returns whether the address has neither street nor city, or has everything in `address`, in several lines
+ * or parts.
+ */
 function isPartial({ address, city, region, postalCode }: Address): boolean {
   if (address === undefined) return city === undefined
   return (city ?? region ?? postalCode) === undefined && /[,\n]/.test(address)
@@ -43,7 +46,10 @@ export function decidesTax({ node }: AppContext, { country = '', region }: Addre
   )
 }
 
-/** Returns whether leaving a field out of the address could avoid a shipping rate for a part of its country, or a place that is left out. */
+/**
+ * Returns whether leaving a field out of the address could avoid a shipping rate for a part of its country,
+ * or a place that is left out.
+ */
 function decidesShipping({ node }: AppContext, { country }: Address, name: string): boolean {
   const { shippingRates } = node.quotes.settings().value
   return shippingRates
@@ -55,7 +61,9 @@ function decidesShipping({ node }: AppContext, { country }: Address, name: strin
     )
 }
 
-/** Returns whether an address needs a field for its tax or its shipping, even if the country's post does not. */
+/**
+ * Returns whether an address needs a field for its tax or its shipping, even if the country's post does not.
+ */
 export function decidesPrice(shop: AppContext, address: Address, name: string): boolean {
   return decidesTax(shop, address, name) || decidesShipping(shop, address, name)
 }
@@ -83,8 +91,9 @@ function describeInvalid(name: string, country: string): Message {
 }
 
 /**
- * Returns an address or a contact as it is stored, and an error for each field that breaks its country's rules. Without a
- * country there are no rules. An address in free text, or with neither street nor city, needs only the fields that decide its tax and shipping.
+ * Returns an address or a contact as it is stored, and an error for each field that breaks its country's
+ * rules. Without a country there are no rules. An address in free text, or with neither street nor city,
+ * needs only the fields that decide its tax and shipping.
  */
 export function readAddress<Given extends Contact>(
   shop: AppContext,
@@ -109,7 +118,9 @@ export function readAddress<Given extends Contact>(
   return { address: address as Given, errors }
 }
 
-/** Like `readAddress`, for a contact with its company, VAT ID and billing address. Empty ones are left out. */
+/**
+ * Like `readAddress`, for a contact with its company, VAT ID and billing address. Empty ones are left out.
+ */
 export function readContactFields(
   shop: AppContext,
   given: Contact,

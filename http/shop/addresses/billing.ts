@@ -22,7 +22,10 @@ export type Billing = Pick<Contact, 'company' | 'vatId' | 'billingAddress'>
 
 const companyLengthMax = 100
 
-/** Returns the valid billing fields of a form, and the errors of the others. `country` is that of the form's first address. */
+/**
+ * Returns the valid billing fields of a form, and the errors of the others. `country` is that of the form's
+ * first address.
+ */
 export function validateBilling(
   i18n: I18n,
   typed: FormValues,
@@ -56,7 +59,10 @@ export function companyFields(i18n: I18n, form: FormState): Html {
   ${field(form, { name: 'vatId', label: i18n.t('billing.vatId'), lengthMax: 40, isOptional: true })}`
 }
 
-/** Returns the input of a form that always has the fields of the billing address. They count only if their box is checked. */
+/**
+ * Returns the input of a form that always has the fields of the billing address. They count only if their box
+ * is checked.
+ */
 export function billingInput(i18n: I18n): Input<Billing> {
   return new Input<Billing>({
     format: billingToFormValues,

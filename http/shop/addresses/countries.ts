@@ -29,7 +29,10 @@ function getCountries(i18n: I18n): LocalCountries {
   return localCountries.getOrInsertComputed(i18n, localizeCountries)
 }
 
-/** Returns the country that an empty form shows: the shop's own or its locale's, or else the first one that is `offered`. */
+/**
+ * Returns the country that an empty form shows: the shop's own or its locale's, or else the first one that is
+ * `offered`.
+ */
 export function defaultCountry(i18n: I18n, offered?: readonly string[]): string {
   const { likely, options } = getCountries(i18n)
   const country = i18n.shopCountry() ?? likely

@@ -5,7 +5,10 @@ import { normalizePostalCode } from './postal-codes.ts'
 import { findRegion } from './regions.ts'
 import { getAddressRules, placeholders } from './rules.ts'
 
-/** Countries whose post wants the region's code. The others' codes, such as `13` for Tokyo, mean nothing to a carrier. */
+/**
+ * Countries whose post wants the region's code. The others' codes, such as `13` for Tokyo, mean nothing to a
+ * carrier.
+ */
 const withRegionCodes = new Set(['AU', 'BR', 'CA', 'IT', 'US'])
 const otherScript = /(?![\p{sc=Latin}\p{sc=Common}])\p{L}/u
 
@@ -16,7 +19,10 @@ function formatRegion(country: string, text: string, isLatin: boolean): string {
   return isLatin ? region.name : region.localName
 }
 
-/** Fills one line of a format. The text before a field, such as a comma or `CH-`, is left out with an empty field. */
+/**
+ * Fills one line of a format. The text before a field, such as a comma or `CH-`, is left out with an empty
+ * field.
+ */
 function fillLine(line: string, values: Address, gap: string): string {
   if (!line.includes('%')) return line
   let filled = ''
@@ -31,7 +37,10 @@ function fillLine(line: string, values: Address, gap: string): string {
   return filled
 }
 
-/** Returns the lines of an address without its country. An address in Latin letters gets the country's Latin layout. */
+/**
+ * Returns the lines of an address without its country. An address in Latin letters gets the country's Latin
+ * layout.
+ */
 export function formatLabel(given: Address): string[] {
   const { country = '', address = '', city = '', region = '', postalCode = '' } = given
   const { fields, latinFormat, localFormat } = getAddressRules(country)

@@ -1,4 +1,7 @@
-/** The `<option>` elements of long lists. They are rendered once, because that takes longer than the rest of the checkout page. */
+/**
+ * The `<option>` elements of long lists. They are rendered once, because that takes longer than the rest of
+ * the checkout page.
+ */
 
 import { html, raw } from 'hono/html'
 import type { Html } from '../../core/ui/layouts/layout.ts'

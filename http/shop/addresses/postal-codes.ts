@@ -9,7 +9,10 @@ const patterns = new WeakMap<PostalCodeRules, RegExp>()
 
 const compact = (text: string): string => text.replace(/[\s.〒-]/g, '')
 
-/** Yields the ways to write `characters` with at most one separator. Those that look like an example come first. */
+/**
+ * Yields the ways to write `characters` with at most one separator. Those that look like an example come
+ * first.
+ */
 function* spell(characters: string, examples: readonly string[]): Generator<string> {
   const insert = (separator: string, at: number): string =>
     `${characters.slice(0, at)}${separator}${characters.slice(at)}`
@@ -23,7 +26,10 @@ function* spell(characters: string, examples: readonly string[]): Generator<stri
   for (let at = 1; at < characters.length; at++) yield* [insert(' ', at), insert('-', at)]
 }
 
-/** Returns what `text` may mean: itself, itself without a country's prefix, and itself with letters that all codes share. */
+/**
+ * Returns what `text` may mean: itself, itself without a country's prefix, and itself with letters that all
+ * codes share.
+ */
 function listReadings(country: string, text: string, { pattern, prefix }: PostalCodeRules): string[] {
   const characters = compact(text)
   // Single letters, as in `D-10115`, were the European prefixes until the 1990s.
@@ -35,7 +41,10 @@ function listReadings(country: string, text: string, { pattern, prefix }: Postal
   return [characters, ...bare, ...(shared === undefined ? [] : [`${shared}${characters}`])]
 }
 
-/** Returns a postal code in the country's spelling, such as `SW1A 1AA` for `sw1a1aa`. Returns null if it is not valid. */
+/**
+ * Returns a postal code in the country's spelling, such as `SW1A 1AA` for `sw1a1aa`. Returns null if it is
+ * not valid.
+ */
 export function normalizePostalCode(country: string, typed: string): string | null {
   const rules = getAddressRules(country).postalCode
   if (rules === null) return typed.trim()

@@ -12,7 +12,9 @@ const kindWords = new RegExp(
   ].join('|'),
 )
 
-/** Removes what differs between spellings of one name: case, accents, spaces, punctuation and abbreviations. */
+/**
+ * Removes what differs between spellings of one name: case, accents, spaces, punctuation and abbreviations.
+ */
 function fold(text: string): string {
   return normalizeUnicode(text.toLowerCase(), 'NFKD')
     .replaceAll('&', 'and')
@@ -27,7 +29,10 @@ function foldWithoutKind(text: string): string {
 
 const indexes = new WeakMap<readonly Region[], ReadonlyMap<string, Region | null>>()
 
-/** Maps each spelling to its region, or to null if two regions share it. Codes win over names, and those over short names. */
+/**
+ * Maps each spelling to its region, or to null if two regions share it. Codes win over names, and those over
+ * short names.
+ */
 function indexRegions(regions: readonly Region[]): Map<string, Region | null> {
   const index = (spell: (region: Region) => string[]): Map<string, Region | null> => {
     const found = new Map<string, Region | null>()
@@ -42,12 +47,18 @@ function indexRegions(regions: readonly Region[]): Map<string, Region | null> {
   ])
 }
 
-/** Returns the regions from which a country's addresses choose. Empty if the region is free text, or not a field. */
+/**
+ * Returns the regions from which a country's addresses choose. Empty if the region is free text, or not a
+ * field.
+ */
 export function listRegions(country: string): readonly Region[] {
   return getAddressRules(country).regions
 }
 
-/** Finds a listed region by its code (`NY`, `US-NY`) or one of its names, ignoring case, accents and punctuation. */
+/**
+ * Finds a listed region by its code (`NY`, `US-NY`) or one of its names, ignoring case, accents and
+ * punctuation.
+ */
 export function findRegion(country: string, text: string): Region | null {
   const regions = listRegions(country)
   const exact = regions.find(({ code }) => code === text)
@@ -58,8 +69,8 @@ export function findRegion(country: string, text: string): Region | null {
 }
 
 /**
- * Returns a region as addresses store it: the code of a listed region, or the trimmed text where the country has no list.
- * Returns null if the region is not on the list, or if the country's addresses have no region.
+ * Returns a region as addresses store it: the code of a listed region, or the trimmed text where the country
+ * has no list. Returns null if the region is not on the list, or if the country's addresses have no region.
  */
 export function normalizeRegion(country: string, text: string): string | null {
   const { fields, regions } = getAddressRules(country)

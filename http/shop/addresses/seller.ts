@@ -6,7 +6,10 @@ import { isCountry } from '../../../node/util/countries.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { formatLabel } from './label.ts'
 
-/** Returns whether a text has the form that EN 16931 asks of a VAT ID (BR-CO-09). Greece is `EL`, and Northern Ireland `XI`. */
+/**
+ * Returns whether a text has the form that EN 16931 asks of a VAT ID (BR-CO-09). Greece is `EL`, and Northern
+ * Ireland `XI`.
+ */
 export function hasVatIdForm(text: string): boolean {
   const [, prefix = ''] = /^([A-Z]{2})(?=.*\d)[0-9A-Z+*]{2,28}$/.exec(text) ?? []
   return isCountry(prefix) || prefix === 'EL' || prefix === 'XI'
@@ -21,7 +24,10 @@ export const sellerVatIdField = z
 /** The response schema of the seller. */
 export const sellerResponse = z.object(sellerSchema.shape)
 
-/** Returns the seller's VAT ID and national tax number. Either may be empty. Without a `vatId`, `taxId` may hold one. */
+/**
+ * Returns the seller's VAT ID and national tax number. Either may be empty. Without a `vatId`, `taxId` may
+ * hold one.
+ */
 export function getTaxIds({ vatId, taxId }: Seller): { vatId: string; taxId: string } {
   if (vatId !== undefined) return { vatId, taxId }
   const { data } = sellerVatIdField.safeParse(taxId)

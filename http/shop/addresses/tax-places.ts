@@ -1,4 +1,7 @@
-/** Checks the places in the checkout settings against the address rules, because a rate that no address matches is never charged. */
+/**
+ * Checks the places in the checkout settings against the address rules, because a rate that no address
+ * matches is never charged.
+ */
 
 import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
 import { compactPostalCode, postcodeCountries, rangeMark } from '../../../node/shop/quotes/places.ts'

@@ -16,8 +16,9 @@ export const phoneLengthMax = 40
 const phoneDigitsMin = 4
 
 /**
- * Returns a telephone number in plain characters, or null if the text is none. It only counts digits, because a carrier's
- * employee reads the number, and a stricter rule would refuse extensions, vanity numbers and new area codes.
+ * Returns a telephone number in plain characters, or null if the text is none. It only counts digits, because
+ * a carrier's employee reads the number, and a stricter rule would refuse extensions, vanity numbers and new
+ * area codes.
  */
 export function normalizePhone(typed: string): string | null {
   const text = toPlainText(typed)
@@ -31,8 +32,9 @@ function normalizeField(country: string, name: PlaceField, text: string): string
 }
 
 /**
- * Returns the address as it is stored, and its problems. The region becomes its code, the postal code gets the country's
- * spelling, and fields that the country lacks are dropped. An invalid field is left out. The name is not checked.
+ * Returns the address as it is stored, and its problems. The region becomes its code, the postal code gets
+ * the country's spelling, and fields that the country lacks are dropped. An invalid field is left out. The
+ * name is not checked.
  * @param isNeeded Whether the shop needs a field that the country does not require.
  */
 export function checkAddress(
@@ -55,7 +57,10 @@ export function checkAddress(
   return { address, problems }
 }
 
-/** Returns whether a US address has a ZIP code of another state. That is no error, because some codes cross borders. */
+/**
+ * Returns whether a US address has a ZIP code of another state. That is no error, because some codes cross
+ * borders.
+ */
 export function hasZipOfOtherState({ country, region, postalCode }: Address): boolean {
   if (country !== 'US' || region === undefined || postalCode === undefined) return false
   const pattern = findRegion(country, region)?.postalPrefixPattern ?? null

@@ -3,7 +3,10 @@
 import { isCountry } from '../../../node/util/countries.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
 
-/** Returns a VAT ID in capitals and with its prefix, which is that of `country` if it has none. Null if the text can't be one. */
+/**
+ * Returns a VAT ID in capitals and with its prefix, which is that of `country` if it has none. Null if the
+ * text can't be one.
+ */
 export function normalizeVatId(typed: string, country = ''): string | null {
   const text = toPlainText(typed)
     .toUpperCase()
@@ -14,7 +17,10 @@ export function normalizeVatId(typed: string, country = ''): string | null {
   return /^[A-Z]{2}(?=.*\d)[A-Z\d+*&Ñ]{2,28}$/.test(vatId) ? vatId : null
 }
 
-/** Returns whether a VAT ID breaks its country's format or check digit. The rules also fail about 1 in 100 valid ones. */
+/**
+ * Returns whether a VAT ID breaks its country's format or check digit. The rules also fail about 1 in 100
+ * valid ones.
+ */
 export async function isVatIdSuspect(vatId: string | undefined): Promise<boolean> {
   if (vatId === undefined) return false
   const { checkVAT, countries } = await import('jsvat')

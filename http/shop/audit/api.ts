@@ -37,7 +37,10 @@ const entryResponse = responseObject('AuditEntry', {
     .describe('Amounts are in minor units. Both values are null for a secret, and for personal data'),
 })
 
-/** Returns a page of the audit log. Dates are days in the shop's time zone. @throws `invalid-request`, `no-primary` */
+/**
+ * Returns a page of the audit log. Dates are days in the shop's time zone.
+ * @throws `invalid-request`, `no-primary`
+ */
 export async function listEntries(
   { node, i18n }: AppContext,
   query: z.output<typeof auditQuery>,

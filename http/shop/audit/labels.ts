@@ -134,7 +134,10 @@ export function label(labels: Labels, name: string): string {
   return Object.hasOwn(labels, name) ? t(labels[name]!) : name
 }
 
-/** Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. Other names are data or the API's. */
+/**
+ * Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. Other names are data
+ * or the API's.
+ */
 export function fieldHtml(field: string): Html {
   const names = field.replace(/^tracking\.(?=\d)/, 'shipment.').split('.')
   const nameHtml = (name: string): Html =>

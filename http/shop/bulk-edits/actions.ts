@@ -1,4 +1,6 @@
-/** Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe. */
+/**
+ * Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe.
+ */
 
 import { randomUUID, hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -148,12 +150,18 @@ function computeAmount(amount: number, change: PriceChange): number {
   return Math.floor((scaled + 5_000) / 10_000)
 }
 
-/** Returns the minor units after which a price ending repeats: one major unit, or 100 in a currency without decimals. */
+/**
+ * Returns the minor units after which a price ending repeats: one major unit, or 100 in a currency without
+ * decimals.
+ */
 export function getEndingStep(digits: number): number {
   return Math.max(100, 10 ** digits)
 }
 
-/** Rounds a price down to an ending, so that the discount is at least the announced one. A price that would lose over a tenth stays. */
+/**
+ * Rounds a price down to an ending, so that the discount is at least the announced one. A price that would
+ * lose over a tenth stays.
+ */
 export function roundToEnding(amount: number, ending: number, step: number): number {
   const rounded = Math.floor((amount - ending) / step) * step + ending
   return (amount - rounded) * 10 > amount ? amount : rounded
@@ -210,7 +218,10 @@ function toProductChange(
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }
 
-/** Returns the handles of all products to change. Changing products while paging through them would shift pages. */
+/**
+ * Returns the handles of all products to change. Changing products while paging through them would shift
+ * pages.
+ */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()
@@ -244,8 +255,8 @@ function checkSale({ node }: AppContext, change: BulkBody['change']): void {
 
 /**
  * Applies or previews a bulk change.
- * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a catalog change
- * throws
+ * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a
+ * catalog change throws
  */
 export async function applyBulkChange(
   shop: AppContext,
@@ -276,7 +287,8 @@ export async function applyBulkChange(
   await sendAll(shop, lines(), { ...options, keyHash }, tally)
   const report = tally.toReport(options.dryRun)
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
-  // A preview returns the catalog version that it read. To apply the change, the client sends that version back.
+  // A preview returns the catalog version that it read. To apply the change, the client sends that version
+  // back.
   const catalogVersion = options.dryRun ? seen : report.catalogVersion
   return { ...report, catalogVersion, matched: handles.length, rejected }
 }

@@ -90,7 +90,10 @@ export const bulkForm = productSelectionForms.fill({
     </form>`,
 })
 
-/** Parses a signed price to minor units. @throws `invalid-request` */
+/**
+ * Parses a signed price to minor units.
+ * @throws `invalid-request`
+ */
 function parseSignedAmount(shop: AppContext, text: string): number {
   const { locale, digits } = getAmountFormat(shop)
   const amount = readAmount(text.replace(/^[-−+]/, ''), locale, digits)
@@ -98,7 +101,10 @@ function parseSignedAmount(shop: AppContext, text: string): number {
   return /^[-−]/.test(text) ? -amount : amount
 }
 
-/** Parses the options of a sale. @throws `invalid-request` */
+/**
+ * Parses the options of a sale.
+ * @throws `invalid-request`
+ */
 function parseSaleOptions(shop: AppContext, { lastDay, ending }: Action) {
   const end = readSaleEnd(shop, lastDay)
   if ('error' in end) throw invalidRequest(end.error)
@@ -165,7 +171,10 @@ function describeAction(shop: AppContext, action: string, value: string): string
   return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))
 }
 
-/** Parses the form of a bulk product change. @throws `invalid-request` */
+/**
+ * Parses the form of a bulk product change.
+ * @throws `invalid-request`
+ */
 function parseBulkForm(shop: AppContext, form: FormValues) {
   const { action, value, lastDay, ending, scope, version, key, ...rest } = check(formSchema, form, 'form')
   const handles = selectedIds(form)

@@ -11,7 +11,10 @@ export type VariantSelector = { readonly variant: VariantId } | { readonly sku: 
 
 type SelectorFields = { variant?: VariantId | undefined; sku?: Sku | undefined }
 
-/** Returns the selector for a request's fields. `variant` takes precedence. @throws `invalid-request` if it has neither */
+/**
+ * Returns the selector for a request's fields. `variant` takes precedence.
+ * @throws `invalid-request` if it has neither
+ */
 export function toSelector({ variant, sku }: SelectorFields): VariantSelector {
   if (variant !== undefined) return { variant }
   if (sku !== undefined) return { sku }
@@ -28,7 +31,10 @@ export function deriveIdempotencyKey(key: string, part: string): string {
   return createHash('sha256').update(`${key} ${part}`).digest('hex')
 }
 
-/** Creates a guest. @throws `no-home`, `too-many-requests` */
+/**
+ * Creates a guest.
+ * @throws `no-home`, `too-many-requests`
+ */
 export async function createGuest({ shop, context }: AppRequest): Promise<AuthenticatedUser> {
   shop.attempts.count('guestsPerHour', shop.clientIps.of(context))
   return await shop.node.users.createGuest()

@@ -29,7 +29,10 @@ function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
 }
 
-/** Applies a change to the cart. @throws `not-for-sale`, with the old and new price in `changes` */
+/**
+ * Applies a change to the cart.
+ * @throws `not-for-sale`, with the old and new price in `changes`
+ */
 async function respondToChange({ shop, context, user }: ShopperRequest, change: CartChange) {
   try {
     const { cart, acks, wanted } = await shop.node.carts.change(user, change, idempotencyKey(context))

@@ -12,7 +12,9 @@ export function findBackorder({ node }: AppContext, item: CartItemView): 'all' |
   return units >= item.quantity ? 'all' : 'part'
 }
 
-/** Returns a cart's quote without its delivery times if an item is on backorder, because they could not hold. */
+/**
+ * Returns a cart's quote without its delivery times if an item is on backorder, because they could not hold.
+ */
 export function omitDelayedDelivery(shop: AppContext, cart: CartView, quoted: CartQuote): CartQuote {
   if (cart.items.every((item) => findBackorder(shop, item) === null)) return quoted
   const { quote, shippingOptions } = quoted

@@ -24,7 +24,10 @@ export const newMetadataField = metadataPatchSchema
   .refine((metadata) => !hasTooManyKeys(metadata), toIssue(tooManyKeys))
   .optional()
 
-/** Returns a form's unvalidated metadata: its fields `metadata[KEY]`, or the JSON in `metadata`, which keeps line breaks exact. */
+/**
+ * Returns a form's unvalidated metadata: its fields `metadata[KEY]`, or the JSON in `metadata`, which keeps
+ * line breaks exact.
+ */
 export function readMetadataFields(fields: FormValues): unknown {
   const json = fields['metadata']
   if (json !== undefined) return tryParseJson(json) ?? json
@@ -54,7 +57,10 @@ export function chargeMetadata(
 /** A line that may have metadata. */
 export type TitledLine = { readonly title: string; readonly metadata?: Metadata | undefined }
 
-/** Returns a line's metadata as `key: value`. As in Shopify, shoppers don't see the keys that start with an underscore. */
+/**
+ * Returns a line's metadata as `key: value`. As in Shopify, shoppers don't see the keys that start with an
+ * underscore.
+ */
 export function listMetadata(
   { metadata = {} }: TitledLine,
   audience: 'shopper' | 'staff' = 'shopper',

@@ -10,7 +10,8 @@ import type { SharedVisit } from '../../core/routes/shared.ts'
 import { productsQuery } from './schemas.ts'
 
 /**
- * Commits one product change, and adds the new catalog version to its outcome. A retry with the same command `id` returns the first attempt's result.
+ * Commits one product change, and adds the new catalog version to its outcome. A retry with the same command
+ * `id` returns the first attempt's result.
  * @throws the code of the rejection, such as `precondition-failed` or `conflict`
  */
 export async function commitProductChange(
@@ -45,21 +46,30 @@ export function toProductQuery(
   }
 }
 
-/** Returns the product with this handle, if shoppers may see it. @throws `not-found` */
+/**
+ * Returns the product with this handle, if shoppers may see it.
+ * @throws `not-found`
+ */
 export function requireActiveProduct(shop: SharedContext, handle: Handle): Product {
   const product = requireProduct(shop, handle)
   if (product.status !== 'active') throw new SoukError('not-found', 'there is no such product')
   return product
 }
 
-/** Returns the product that the path names, if shoppers may see it. @throws `not-found`, also for a malformed handle */
+/**
+ * Returns the product that the path names, if shoppers may see it.
+ * @throws `not-found`, also for a malformed handle
+ */
 export function requirePathProduct(shop: SharedContext, params: SharedVisit['params']): Product {
   const { data: handle } = handleSchema.safeParse(params['handle'])
   if (handle === undefined) throw new SoukError('not-found', 'there is no such product')
   return requireActiveProduct(shop, handle)
 }
 
-/** Returns the product with this handle. @throws `not-found` */
+/**
+ * Returns the product with this handle.
+ * @throws `not-found`
+ */
 export function requireProduct(shop: SharedContext, handle: Handle): Product {
   const product = shop.node.catalog.product(handle)
   if (product === null) throw new SoukError('not-found', 'there is no such product')
@@ -71,7 +81,10 @@ export function parseProducts({ items }: ProductPage): Product[] {
   return items.map((text) => JSON.parse(text) as Product)
 }
 
-/** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
+/**
+ * Converts the parameters of a product list to a query within a collection, whose order applies unless they
+ * give one.
+ */
 export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
   const wanted = toProductQuery(query, 'active')
   const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
@@ -79,7 +92,10 @@ export function toScopedQuery(collection: Collection, query: z.output<typeof pro
   return { ...toCollectionQuery(collection, query.limit), ...wanted, sort }
 }
 
-/** A product in a list. `variant` is the id of the one that the search names, and `image` the URL to show for it. */
+/**
+ * A product in a list. `variant` is the id of the one that the search names, and `image` the URL to show for
+ * it.
+ */
 export type ListedProduct = ReturnType<typeof listShownProducts>[number]
 
 /** Returns the products on a page of a list, as the storefront shows them. */

@@ -22,15 +22,19 @@ import {
 } from './schemas.ts'
 import { serializeProductList, toProductResponse } from './serializers.ts'
 
-/** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */
+/**
+ * Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what
+ * is sold out.
+ */
 function parseEtag(tag: string): number | null {
   const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(tag)?.[1]
   return digits === undefined ? null : Number(digits)
 }
 
 /**
- * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version, so of several
- * ETags this prefers that of this node's copy. A weak or malformed ETag becomes version 0, which never matches.
+ * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version, so
+ * of several ETags this prefers that of this node's copy. A weak or malformed ETag becomes version 0, which
+ * never matches.
  */
 function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
@@ -129,7 +133,8 @@ export const productRoutes = [
         ...given,
       } as const
       return await write(request, change).catch((error: unknown) => {
-        // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not exist.
+        // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not
+        // exist.
         const isMissing =
           given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
         throw isMissing ? productNotFound(error) : error

@@ -11,7 +11,9 @@ import type { Money } from '../../../node/util/money.ts'
 import { priceBody } from '../../core/routes/money.ts'
 import { type VariantBody, productBody, productPatchBody } from './schemas.ts'
 
-/** @throws `invalid-request` if the price's `digits` differ from the shop's, since its amount would be misread */
+/**
+ * @throws `invalid-request` if the price's `digits` differ from the shop's, since its amount would be misread
+ */
 function toMoney({ digits, ...money }: z.output<typeof priceBody>, path: string, currency: Currency): Money {
   if (digits === undefined || digits === currency.digits) return money
   throw invalidField(`${path}.digits`, `amounts in this shop have ${currency.digits} digits, not ${digits}`)
@@ -34,7 +36,9 @@ function toVariants(variants: readonly VariantBody[], currency: Currency): Varia
   return variants.map((variant, index) => toVariant(variant, `variants.${index}`, currency))
 }
 
-/** Converts a PUT body to product fields. Key order must stay stable, because the command id hashes this JSON. */
+/**
+ * Converts a PUT body to product fields. Key order must stay stable, because the command id hashes this JSON.
+ */
 export function toProductFields(body: z.output<typeof productBody>, currency: Currency): ProductPatch {
   const { handle: _handle, catalogVersion: _version, updatedAt: _at, options, variants, ...rest } = body
   return { ...rest, options: options ?? deriveOptions(variants), variants: toVariants(variants, currency) }
@@ -42,14 +46,18 @@ export function toProductFields(body: z.output<typeof productBody>, currency: Cu
 
 const defaults: { readonly [name: string]: unknown } = { ...productDefaults, metadata: null }
 
-/** Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are replaced. */
+/**
+ * Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are
+ * replaced.
+ */
 export function toProductPatch(body: z.output<typeof productPatchBody>, currency: Currency): ProductPatch {
   const { handle: _handle, catalogVersion: _version, updatedAt: _at, variants, ...patch } = body
   const fields = Object.entries(omitUndefined(patch)).map(([name, value]) => [name, value ?? defaults[name]])
   const merge = Object.fromEntries(fields) as ProductPatch
   if (variants === undefined) return merge
   const changed = { ...merge, variants: toVariants(variants, currency) }
-  // Only the state machine knows the options that a variant inherits, so it derives the product's options then.
+  // Only the state machine knows the options that a variant inherits, so it derives the product's options
+  // then.
   if (variants.some(({ options }) => options === undefined)) return changed
   return { ...changed, options: merge.options ?? deriveOptions(variants) }
 }

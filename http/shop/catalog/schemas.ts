@@ -116,7 +116,10 @@ export const historyQuery = pageQuery.extend({
     .optional()
     .openapi({ type: 'string', maxLength: 255, description: 'Only changes of this product' }),
 })
-/** A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport unchanged. */
+/**
+ * A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport
+ * unchanged.
+ */
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape
@@ -212,7 +215,10 @@ export const productPatchBody = requestObject('ProductPatch', {
   updatedAt: readOnlyField,
 })
 
-/** Returns the product handle in the path. @throws `not-found` if it is malformed. */
+/**
+ * Returns the product handle in the path.
+ * @throws `not-found` if it is malformed.
+ */
 export function pathHandle(context: Context): Handle {
   return pathId(context, 'handle', parseHandle, 'product')
 }

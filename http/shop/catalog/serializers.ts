@@ -17,12 +17,14 @@ import { limitToPriorPrices, needsPriorPrice } from './shown-prices.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
 /**
- * Matches each price in a product's JSON. User input cannot match it: option values are strings, not objects, and
- * quotes inside strings are escaped.
+ * Matches each price in a product's JSON. User input cannot match it: option values are strings, not objects,
+ * and quotes inside strings are escaped.
  */
 const pricePattern = /"(?:price|compareAtPrice|priorPrice)":\{"amount":\d+,"currency":"[A-Z]{3}"/g
 
-/** Matches a variant up to its options, and captures its id. Only a variant has `options` that are an object. */
+/**
+ * Matches a variant up to its options, and captures its id. Only a variant has `options` that are an object.
+ */
 const variantPattern =
   /\{"id":("(?:[^"\\]|\\.)*"),"sku":(?:null|"(?:[^"\\]|\\.)*"),"title":"(?:[^"\\]|\\.)*"(?=,"options":\{)/g
 
@@ -60,8 +62,9 @@ function addAvailability(json: string, stock: Availability | null): string {
 }
 
 /**
- * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and `pricePerUnit` to each variant.
- * Storing them would change the catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
+ * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and
+ * `pricePerUnit` to each variant. Storing them would change the catalog's digest. A regex is used, because
+ * parsing the JSON would dominate the cost of a product list.
  */
 function addDerivedFields(json: string, currency: Currency, stock: Availability | null): string {
   const marked = addAvailability(json, stock)
@@ -73,14 +76,20 @@ export function toApiJson({ catalog, stock }: SharedContext['node'], json: strin
   return addDerivedFields(json, catalog.currency(), stock.wasAnySoldOut() ? stock : null)
 }
 
-/** Matches the metadata of a product or a variant. An option or a key with that name has a string, not an object. */
+/**
+ * Matches the metadata of a product or a variant. An option or a key with that name has a string, not an
+ * object.
+ */
 const metadataPattern = /,"metadata":\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\}/g
 
 function omitMetadata(json: string): string {
   return json.includes('"metadata":{') ? json.replace(metadataPattern, '') : json
 }
 
-/** Omits a product's metadata, and applies `limitToPriorPrices`, without parsing one that has no compare-at price. */
+/**
+ * Omits a product's metadata, and applies `limitToPriorPrices`, without parsing one that has no compare-at
+ * price.
+ */
 function toPublicJson(node: SharedContext['node'], whole: string): string {
   const json = omitMetadata(whole)
   if (!json.includes('"compareAtPrice":{') || !needsPriorPrice(node)) return json
@@ -110,7 +119,10 @@ export function serializeProductList(
   return `{"items":[${products}],${paging},${version}${facets}${nearest}${variants}}`
 }
 
-/** Returns a product's ETag: the catalog version that last changed it and a hash of what else decides its JSON, if anything. */
+/**
+ * Returns a product's ETag: the catalog version that last changed it and a hash of what else decides its
+ * JSON, if anything.
+ */
 function formatProductEtag(
   { stock }: SharedContext['node'],
   { catalogVersion, variants }: Product,

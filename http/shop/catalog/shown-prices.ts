@@ -1,4 +1,7 @@
-/** The prices that shoppers see, which the law may make differ from those that staff enter (Directive 98/6/EC, articles 2 and 6a). */
+/**
+ * The prices that shoppers see, which the law may make differ from those that staff enter (Directive 98/6/EC,
+ * articles 2 and 6a).
+ */
 
 import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
@@ -11,12 +14,17 @@ import type { AppContext, SharedContext } from '../../core/context.ts'
 
 type Node = SharedContext['node']
 
-/** Returns whether a struck-through price may not exceed the lowest price of the 30 days before the reduction. */
+/**
+ * Returns whether a struck-through price may not exceed the lowest price of the 30 days before the reduction.
+ */
 export function needsPriorPrice(node: Node): boolean {
   return isInEuropeanUnion(node.quotes.settings().value.country)
 }
 
-/** Lowers or clears the compare-at prices that the shop may not show. Returns `product` itself if there are none. */
+/**
+ * Lowers or clears the compare-at prices that the shop may not show. Returns `product` itself if there are
+ * none.
+ */
 export function limitToPriorPrices(node: Node, product: Product): Product {
   if (!product.variants.some(exceedsPriorPrice) || !needsPriorPrice(node)) return product
   const variants = product.variants.map((variant) => {
@@ -57,7 +65,10 @@ export function removeTax(gross: number, rate: string): number {
   return addTax(nearest, rate) > gross ? nearest - 1 : nearest
 }
 
-/** Returns a product with the prices that pages, structured data and the feed show. Convert a product only once. */
+/**
+ * Returns a product with the prices that pages, structured data and the feed show. Convert a product only
+ * once.
+ */
 export function toShownProduct(node: Node, stored: Product): Product {
   const product = limitToPriorPrices(node, stored)
   if (!addsTax(node)) return product

@@ -70,7 +70,8 @@ async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order,
 /**
  * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
  * @param cart The user's cart, if the caller has read it.
- * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered or lacks an address, or `too-many-requests`
+ * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is
+ * not offered or lacks an address, or `too-many-requests`
  */
 export async function placeOrder(
   attempt: Attempt & AppRequest,

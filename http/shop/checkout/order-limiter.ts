@@ -1,4 +1,7 @@
-/** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
+/**
+ * Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency
+ * key.
+ */
 
 import type { NodeApi } from '../../../node/api.ts'
 import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
@@ -13,8 +16,8 @@ import type { Budget } from '../../core/server/rate-limits/budgets.ts'
 import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
 
 /**
- * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited client retries an
- * order whose id was evicted, the order is looked up instead.
+ * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited
+ * client retries an order whose id was evicted, the order is looked up instead.
  */
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
@@ -25,7 +28,10 @@ const metadataSizeBytesPerOrder = 8_192
 type Shopper = Client & { readonly user: UserId }
 type Admission = { isOutcomeCharged: boolean }
 
-/** Returns whether a refusal counts as a guess: at a code, or at the email address of somebody who has used one. */
+/**
+ * Returns whether a refusal counts as a guess: at a code, or at the email address of somebody who has used
+ * one.
+ */
 export function isFailedGuess(refusal: DiscountRefusal | null | undefined): boolean {
   return refusal?.reason === 'unknown' || refusal?.reason === 'already-used'
 }
@@ -36,7 +42,10 @@ function listBudgets({ discountCode }: OrderRequest): Budget[] {
     : ['orders', 'refusedOrders', 'discountCodes']
 }
 
-/** Rate-limits new orders. Each idempotency key is charged only once, with a surcharge for a large or refused order. */
+/**
+ * Rate-limits new orders. Each idempotency key is charged only once, with a surcharge for a large or refused
+ * order.
+ */
 class OrderLimiter {
   readonly #limiter: RateLimiter
   readonly #orders: NodeApi['orders']
@@ -92,8 +101,8 @@ class OrderLimiter {
   }
 
   /**
-   * Charges a refusal that has no log entry. It is not an order, so the losers of a flash sale don't use up the budget of their
-   * IP address. Its key has no outcome, so sending it again is a new attempt.
+   * Charges a refusal that has no log entry. It is not an order, so the losers of a flash sale don't use up
+   * the budget of their IP address. Its key has no outcome, so sending it again is a new attempt.
    */
   #chargeSoldOut(shopper: Shopper, id: OrderId): void {
     if (this.#admitted.get(id) !== undefined) this.#limiter.charge('orders', shopper, -1)
@@ -101,7 +110,10 @@ class OrderLimiter {
     this.#limiter.charge('refusedOrders', shopper, 1)
   }
 
-  /** Charges a new order and remembers its id. Returns null if the shopper has reached a rate limit for orders. */
+  /**
+   * Charges a new order and remembers its id. Returns null if the shopper has reached a rate limit for
+   * orders.
+   */
   #admit(shopper: Shopper, id: OrderId, budgets: readonly Budget[]): Admission | null {
     if (budgets.some((budget) => this.#limiter.waitMs(budget, shopper) > 0)) return null
     this.#limiter.charge('orders', shopper, 1)
@@ -115,7 +127,8 @@ class OrderLimiter {
     const found = await this.#orders.get(id, shopper.user).catch(ignoreNotFound)
     if (found !== null) return { isOutcomeCharged: true }
     for (const budget of budgets) this.#limiter.require(budget, shopper)
-    // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new order.
+    // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new
+    // order.
     return this.#admit(shopper, id, budgets) ?? { isOutcomeCharged: false }
   }
 }

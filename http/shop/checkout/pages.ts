@@ -1,4 +1,7 @@
-/** The routes of the checkout. Its one form updates the total, applies a code, adjusts the cart or places the order. */
+/**
+ * The routes of the checkout. Its one form updates the total, applies a code, adjusts the cart or places the
+ * order.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
@@ -80,7 +83,10 @@ async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View
   return checkoutView(await priceCheckout(checkout), feedback)
 }
 
-/** Prices the form, without its code if the log has found that used under the e-mail address, which no quote tells. */
+/**
+ * Prices the form, without its code if the log has found that used under the e-mail address, which no quote
+ * tells.
+ */
 async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<PricedCheckout> {
   if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
   const { discountCode: code = '', ...typed } = checkout.typed
@@ -116,7 +122,10 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   return withProblemStatus(checkoutView(priced, feedback), error)
 }
 
-/** Shows the form again if its order would be refused for its code, its shipping or its total. That needs no log entry. */
+/**
+ * Shows the form again if its order would be refused for its code, its shipping or its total. That needs no
+ * log entry.
+ */
 async function findObjection(checkout: Checkout, hash: string): Promise<View | null> {
   const { shop, cart, key } = checkout
   // Only the log can tell a changed cart from the retry of an order that has emptied it.
@@ -133,7 +142,10 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   return codeError?.cause === undefined ? { ...view, status: 409 } : withProblemStatus(view, codeError.cause)
 }
 
-/** Saves the checkout address to the address book. A failure is only logged, because the order is already placed. */
+/**
+ * Saves the checkout address to the address book. A failure is only logged, because the order is already
+ * placed.
+ */
 async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Promise<void> {
   try {
     await shop.node.addresses.save(cart.user, { ...pickAddress(contact), id: key })
@@ -243,7 +255,8 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const countries = listOfferedCountries({ shop, cart })
   const isOffered = ({ country }: Contact): boolean =>
     country === undefined || (countries?.includes(country) ?? true)
-  // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
+  // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new
+  // address.
   const last = saved.length === 0 ? { ...profile, ...(await lastContact(shop, cart.user, cart)) } : {}
   const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
   const typed = {

@@ -12,7 +12,10 @@ import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
 import type { OrderBody } from '../orders/schemas.ts'
 import { quoteCart } from './quote.ts'
 
-/** Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the shop's country. */
+/**
+ * Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the
+ * shop's country.
+ */
 export function toPurchase(
   { node }: AppContext,
   cart: CartView,
@@ -28,7 +31,10 @@ export function toPurchase(
   return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
 }
 
-/** Returns the total at which an order would be placed. It is unknown if the order will be refused for another reason. */
+/**
+ * Returns the total at which an order would be placed. It is unknown if the order will be refused for another
+ * reason.
+ */
 async function findTotal({ shop, context }: AppRequest, cart: CartView, body: OrderBody) {
   const { hash } = body
   if (hash === cart.hash || hash.startsWith(`${cart.hash}.`)) return readShownTotal(hash) ?? cart.total
@@ -64,8 +70,8 @@ function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined,
 }
 
 /**
- * Checks that the order's method, or else any, can take the user's cart, and returns the default method. The retry of an order
- * passes, whatever has changed since.
+ * Checks that the order's method, or else any, can take the user's cart, and returns the default method. The
+ * retry of an order passes, whatever has changed since.
  * @param cart The user's cart, if the caller has read it.
  * @throws `invalid-request`, `no-primary`
  */

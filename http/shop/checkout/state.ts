@@ -25,20 +25,27 @@ import type { CartQuote } from '../quotes/serializers.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteCart } from './quote.ts'
 
-/** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
+/**
+ * The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`.
+ */
 export const newAddress = '+'
 
 /** A shopper's checkout. */
 export type Checkout = AppRequest & {
   readonly cart: CartView
   readonly saved: readonly SavedAddress[]
-  /** The form's values. `discountCode` is the applied code, and `code` is the text in the field for a new one. */
+  /**
+   * The form's values. `discountCode` is the applied code, and `code` is the text in the field for a new one.
+   */
   readonly typed: FormValues
   /** The form's idempotency key. */
   readonly key: string
 }
 
-/** Why a code was not applied. `cause` is set if it could not be checked, and `order` if an unpaid order holds it. */
+/**
+ * Why a code was not applied. `cause` is set if it could not be checked, and `order` if an unpaid order holds
+ * it.
+ */
 type CodeError = {
   readonly code: string
   readonly text: string
@@ -93,7 +100,10 @@ function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Con
   return { address, errors: {} }
 }
 
-/** Returns the code that the form asks to apply, or null. A code whose refusal the page has shown does not hold up the order. */
+/**
+ * Returns the code that the form asks to apply, or null. A code whose refusal the page has shown does not
+ * hold up the order.
+ */
 export function readNewCode({ code = '', refusedCode, step }: FormValues): string | null {
   const wanted = normalizeCode(code)
   if (step === 'apply') return wanted
@@ -106,7 +116,9 @@ function toUncheckedError({ i18n }: AppContext, code: string, error: unknown): C
   return { code, text, cause: error }
 }
 
-/** Explains a refusal. A shopper who has left a payment page must learn that this order still holds the code. */
+/**
+ * Explains a refusal. A shopper who has left a payment page must learn that this order still holds the code.
+ */
 async function toRefusalError(
   { shop, cart }: Checkout,
   code: string,
@@ -146,7 +158,10 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   return toPriced(await quoteCart(shop, context, cart, choices))
 }
 
-/** Moves the chosen saved address into the form's fields if it is not valid for an order, so the shopper can correct it. */
+/**
+ * Moves the chosen saved address into the form's fields if it is not valid for an order, so the shopper can
+ * correct it.
+ */
 export function openInvalidAddress(checkout: Checkout): Checkout {
   const { shop, saved, typed } = checkout
   const chosen = saved.find(({ id }) => id === typed['to'])

@@ -56,7 +56,10 @@ export function shippingFields(checkout: PricedCheckout): Html {
   return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
 }
 
-/** Returns whether the provider is the shop's only payment method, so that the checkout has nothing to ask or explain. */
+/**
+ * Returns whether the provider is the shop's only payment method, so that the checkout has nothing to ask or
+ * explain.
+ */
 function isOnlineOnly({ shop }: Checkout): boolean {
   return shop.node.payments.listMethods().join() === 'online'
 }

@@ -42,11 +42,16 @@ export type Feedback = {
   readonly shortages?: readonly Shortage[]
   /** Whether the limits on unpaid orders refused it. */
   readonly isLimited?: boolean
-  /** The hash of a submission that may still become an order. A retry must send the same, or it would reuse the key. */
+  /**
+   * The hash of a submission that may still become an order. A retry must send the same, or it would reuse
+   * the key.
+   */
   readonly attemptedHash?: string
 }
 
-/** Renders a choice between the saved addresses and a new one. CSS shows `fields` only if a new one is chosen. */
+/**
+ * Renders a choice between the saved addresses and a new one. CSS shows `fields` only if a new one is chosen.
+ */
 function addressChoice({ shop: { i18n }, saved, typed }: Checkout, fields: Html): Html {
   const chosen = saved.find(({ id }) => id === typed['to'])?.id ?? newAddress
   const choice = (value: string, text: string): Html =>
@@ -64,7 +69,10 @@ function updateButton(text: string, anchor: string): Html {
   </p>`
 }
 
-/** Renders what only an invoice needs. Few shoppers want it, so it is folded, and its address is rendered on request. */
+/**
+ * Renders what only an invoice needs. Few shoppers want it, so it is folded, and its address is rendered on
+ * request.
+ */
 function billingFields(
   { shop, typed, destination }: PricedCheckout,
   filled: FormState,
@@ -119,7 +127,10 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
     ${billingFields(checkout, filled, isShipped)}`
 }
 
-/** Renders what is left of the items that can't be ordered in full, with a button that lowers their quantities. */
+/**
+ * Renders what is left of the items that can't be ordered in full, with a button that lowers their
+ * quantities.
+ */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
   const reported = new Map(shortages.map((shortage) => [shortage.variant, shortage]))
@@ -144,8 +155,8 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
 }
 
 /**
- * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article 8(2)). A
- * merchant's own label applies everywhere, because it may be the only one in the shop's language.
+ * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article
+ * 8(2)). A merchant's own label applies everywhere, because it may be the only one in the shop's language.
  */
 function orderButtonLabel({ i18n, node, branding }: AppContext): string {
   const { texts } = branding.brand
@@ -181,7 +192,8 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     attemptedHash: hash = checkout.quoted.hash,
   } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
-  // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
+  // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no
+  // other total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
   const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''
@@ -237,8 +249,8 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const body = html`<h1>${title}</h1>
     ${alert(notice === null ? null : html`<p>${notice}</p>`)}
     ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, feedback)}`
-  // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
-  // default `no-store`, because their address book must not reappear after logout.
+  // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account
+  // holders keep the default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
   return { title, body, headers, isCheckout: true, scripts: [checkoutScript] }
 }

@@ -51,8 +51,8 @@ function toLines(markup: string, shopUrl: string): string {
 }
 
 /**
- * Returns the withdrawal notice and the terms in full, if the shop sells in the EEA. The confirmation of a contract must be
- * on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
+ * Returns the withdrawal notice and the terms in full, if the shop sells in the EEA. The confirmation of a
+ * contract must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
  */
 export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
   if (!node.content.sellsInEea()) return []

@@ -1,4 +1,7 @@
-/** Which parts of the branding the role `catalog` may change: those that put no words on an order, an email or an invoice. */
+/**
+ * Which parts of the branding the role `catalog` may change: those that put no words on an order, an email or
+ * an invoice.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
@@ -28,7 +31,10 @@ export function isCatalogText(key: string): boolean {
   return /^(catalog|product|suggestions)\./.test(key) && !sharedTexts.has(key)
 }
 
-/** Returns the parts of a brand that only an owner or a manager may change. A new field or text is among them by default. */
+/**
+ * Returns the parts of a brand that only an owner or a manager may change. A new field or text is among them
+ * by default.
+ */
 export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
   return {
     ...Object.fromEntries(Object.entries(fields).filter(([name]) => !catalogFields.has(name))),
@@ -42,7 +48,10 @@ function toPaths(brand: Brand): Map<string, unknown> {
   return new Map<string, unknown>([...Object.entries(fields), ...entries])
 }
 
-/** @throws `forbidden`, naming the fields, if two brands differ in a part that only an owner or a manager may change */
+/**
+ * @throws `forbidden`, naming the fields, if two brands differ in a part that only an owner or a manager may
+ * change
+ */
 function requireSameRestricted(before: Brand, after: Brand): void {
   const [old, next] = [toPaths(before), toPaths(after)]
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(

@@ -11,7 +11,10 @@ import { customerRoutes } from './api.ts'
 import { noteRoutes, orderNotes } from './notes.ts'
 import { verificationMail, verificationRoutes, verificationOffer } from './verification.ts'
 
-/** Customers by e-mail address, the notes of staff, and the verification that gives an account its guests' orders. */
+/**
+ * Customers by e-mail address, the notes of staff, and the verification that gives an account its guests'
+ * orders.
+ */
 export const customersFeature = defineFeature({
   needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature],
   routes: [customerRoutes, customerPages, noteRoutes, verificationRoutes],

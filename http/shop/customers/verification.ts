@@ -1,6 +1,7 @@
 /**
- * Verifies an account's e-mail address, which gives it the guests' orders with that address. The link works only in a session of
- * its account. Otherwise whoever has registered another person's address would get their orders as soon as they click.
+ * Verifies an account's e-mail address, which gives it the guests' orders with that address. The link works
+ * only in a session of its account. Otherwise whoever has registered another person's address would get their
+ * orders as soon as they click.
  */
 
 import { z } from '@hono/zod-openapi'

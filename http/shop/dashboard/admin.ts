@@ -166,7 +166,8 @@ function listUnresolved({ sales }: Dashboard): Html[] {
 
 function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly Content[]): Html | '' {
   const { condition } = shop.node.cluster.view()
-  // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
+  // The health line shows only the worst problem, and a host that is down would hide a failing renewal or
+  // backup.
   const lesser = condition.troubles
     .slice(1)
     .filter(({ kind }) => kind === 'certificate' || kind === 'alias' || kind.startsWith('backup-'))
@@ -228,7 +229,10 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   return { title: t('menu|Home'), body }
 }
 
-/** The admin dashboard: orders to ship, sales, best sellers and recent problems. A packer gets only the orders to ship. */
+/**
+ * The admin dashboard: orders to ship, sales, best sellers and recent problems. A packer gets only the orders
+ * to ship.
+ */
 export const dashboardPages = [
   adminPage('orders:read').get('/admin', (visit) =>
     hasPermission(visit.staff, 'finances:read')

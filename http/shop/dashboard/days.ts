@@ -27,8 +27,8 @@ export function firstHour(nowMs: number, count: number, timeZone: string): strin
 }
 
 /**
- * Returns the sales of the last `count` days, oldest first, including days without orders. Where midnight falls within a UTC
- * hour, as in India or Nepal, that hour counts for the day in which its middle lies.
+ * Returns the sales of the last `count` days, oldest first, including days without orders. Where midnight
+ * falls within a UTC hour, as in India or Nepal, that hour counts for the day in which its middle lies.
  */
 export function groupByDay(
   hours: OrderSummary['hours'],

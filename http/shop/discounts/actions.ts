@@ -8,7 +8,10 @@ export function pathCode(context: Context): string {
   return normalizeCode((context.req.param('code') ?? '').slice(0, 4 * discountCodeLengthMax))
 }
 
-/** Returns the discount that the path names. @throws `not-found` */
+/**
+ * Returns the discount that the path names.
+ * @throws `not-found`
+ */
 export async function requireDiscount({ node }: AppContext, context: Context): Promise<Discount> {
   const discount = await node.discounts.get(pathCode(context))
   if (discount === null) throw new SoukError('not-found', 'there is no such discount code')

@@ -181,7 +181,10 @@ function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value
     })
 }
 
-/** Returns the input of the first or last day. A time of day, which the API can set, stays unless the day changes. */
+/**
+ * Returns the input of the first or last day. A time of day, which the API can set, stays unless the day
+ * changes.
+ */
 function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
   const { timeZone } = shop.node.quotes.settings().value
   const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
@@ -262,5 +265,8 @@ const formPages = editPages({
   }),
 })
 
-/** The admin pages that list, add, edit and delete discount codes. No code is `new`, because codes are in capitals. */
+/**
+ * The admin pages that list, add, edit and delete discount codes. No code is `new`, because codes are in
+ * capitals.
+ */
 export const discountPages = [adminPage('discounts:read').get(path, listView), ...formPages]

@@ -119,7 +119,9 @@ function serializeNow({ node, now }: AppContext, discount: Discount): object {
   return serializeDiscount(discount, node.catalog.currency(), new Date(now()).toISOString())
 }
 
-/** Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code. */
+/**
+ * Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code.
+ */
 function readRevision(context: Context): number | undefined {
   const revision = readIfMatch(context)
   return revision === 0 ? Number.MAX_SAFE_INTEGER : (revision ?? undefined)

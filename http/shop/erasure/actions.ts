@@ -4,10 +4,15 @@ import type { Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 
-/** The body of an erasure request. The email's format is not validated, because orders accept any text as email. */
+/**
+ * The body of an erasure request. The email's format is not validated, because orders accept any text as
+ * email.
+ */
 export const erasureBody = requestObject('ErasureRequest', { email: z.string().trim().min(3).max(254) })
 
-/** Erases a person's data, and logs who did it but not the email. Throws what `ErasureService.erase` throws. */
+/**
+ * Erases a person's data, and logs who did it but not the email. Throws what `ErasureService.erase` throws.
+ */
 export async function erasePerson(shop: AppContext, staff: Staff, email: string): Promise<ErasureReport> {
   const report = await shop.node.erasures.erase(email)
   const { account, closedOrders, openOrders } = report

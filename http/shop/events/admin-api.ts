@@ -54,7 +54,10 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   }
 }
 
-/** Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop function. */
+/**
+ * Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop
+ * function.
+ */
 function streamFeed(
   shop: AppContext,
   stream: EventStream,
@@ -69,14 +72,16 @@ function streamFeed(
     stream.sendAll(
       events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
     )
-  // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another read.
+  // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another
+  // read.
   const poll = async (): Promise<void> => {
     hasMore = true
     if (isSending) return
     isSending = true
     try {
       while (hasMore && (await stream.waitForCapacity())) {
-        // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is not missed.
+        // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is
+        // not missed.
         hasMore = false
         const page = await shop.node.feed.read({ ...query, after: cursor, isLinearizable: false })
         if (!page.isEnd) hasMore = true
@@ -84,8 +89,8 @@ function streamFeed(
         send(page)
       }
     } catch (error) {
-      // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
-      // reconnects.
+      // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the
+      // error when it reconnects.
       if (!isSoukError(error) || error.code !== 'no-primary') stream.close()
       if (!isSoukError(error)) shop.logger.error({ err: error }, 'an event feed stream failed')
     } finally {

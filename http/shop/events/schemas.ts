@@ -12,8 +12,8 @@ export const eventSubjects = new Set(eventTypes.map((type) => type.split('.')[0]
 const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...eventSubjects])
 
 /**
- * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a typo would
- * silently match nothing.
+ * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a
+ * typo would silently match nothing.
  */
 export const eventTypeFilter = z
   .string()

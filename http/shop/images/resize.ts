@@ -3,22 +3,35 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { imageWidths, type ImageSize } from '../../../node/util/image.ts'
 import { withValues } from '../../../node/util/message.ts'
 
-/** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
+/**
+ * The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel.
+ */
 const imagePixelsMax = 50_000_000
 
 const sideMax = Math.max(...imageWidths)
-/** WebP quality. Nearly indistinguishable from the original, at about a fifth of the size of a typical JPEG. */
+/**
+ * WebP quality. Nearly indistinguishable from the original, at about a fifth of the size of a typical JPEG.
+ */
 const quality = 80
-/** The allowlist of libvips loaders. SVG is excluded because it can contain scripts and reference files and URLs. */
+/**
+ * The allowlist of libvips loaders. SVG is excluded because it can contain scripts and reference files and
+ * URLs.
+ */
 const loaders = ['Jpeg', 'Png', 'Webp', 'Heif', 'Nsgif'].map((format) => `VipsForeignLoad${format}`)
 
-/** Lets a process resize only one image at a time, which bounds memory and leaves the other CPU cores to shoppers. */
+/**
+ * Lets a process resize only one image at a time, which bounds memory and leaves the other CPU cores to
+ * shoppers.
+ */
 const resizing = new Semaphore(1)
 
 type Sharp = (typeof import('sharp'))['default']
 let loading: Promise<Sharp> | null = null
 
-/** Loads the image library on first use. This saves memory, and lets a node start without sharp's native binary. */
+/**
+ * Loads the image library on first use. This saves memory, and lets a node start without sharp's native
+ * binary.
+ */
 async function loadSharp(): Promise<Sharp> {
   const { default: sharp } = await import('sharp')
   sharp.cache(false)
@@ -46,7 +59,10 @@ function toDecodeError(cause: unknown): SoukError {
   return new SoukError('invalid-request', message, {}, { cause })
 }
 
-/** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. `edit` starts a pipeline. */
+/**
+ * Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed.
+ * `edit` starts a pipeline.
+ */
 async function decode(bytes: Uint8Array) {
   const sharp = await getSharp()
   const inside = { width: sideMax, height: sideMax, fit: 'inside', withoutEnlargement: true } as const
@@ -61,8 +77,8 @@ async function decode(bytes: Uint8Array) {
 }
 
 /**
- * Encodes an image as WebP in every responsive width, smallest first. Strips metadata (EXIF, GPS) and keeps only the first
- * frame of an animation.
+ * Encodes an image as WebP in every responsive width, smallest first. Strips metadata (EXIF, GPS) and keeps
+ * only the first frame of an animation.
  * @throws `invalid-request`, `too-large`, `overloaded` if sharp cannot be loaded
  */
 export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
@@ -81,8 +97,8 @@ export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
 }
 
 /**
- * Encodes a logo for e-mails, as a PNG of twice its displayed size. It gets an opaque `background` and a margin, so that it
- * stays visible when a mail client darkens the page.
+ * Encodes a logo for e-mails, as a PNG of twice its displayed size. It gets an opaque `background` and a
+ * margin, so that it stays visible when a mail client darkens the page.
  * @throws like `resizeImage`
  */
 export async function flattenLogo(bytes: Uint8Array, background: string): Promise<ImageSize> {
@@ -98,7 +114,10 @@ export async function flattenLogo(bytes: Uint8Array, background: string): Promis
   })
 }
 
-/** Fits a photo into a white square, as a JPEG file, which every mail client shows. @throws like `resizeImage` */
+/**
+ * Fits a photo into a white square, as a JPEG file, which every mail client shows.
+ * @throws like `resizeImage`
+ */
 export async function toSquareJpeg(bytes: Uint8Array, side: number): Promise<Uint8Array> {
   return await resizing.run(async () => {
     const { edit } = await decode(bytes)
@@ -112,7 +131,8 @@ export async function toSquareJpeg(bytes: Uint8Array, side: number): Promise<Uin
 }
 
 /**
- * Decodes a logo for a PDF, to RGB pixels on white. Every machine gets the same pixels, because none is interpolated.
+ * Decodes a logo for a PDF, to RGB pixels on white. Every machine gets the same pixels, because none is
+ * interpolated.
  * @throws like `resizeImage`
  */
 export async function rasterizeLogo(bytes: Uint8Array): Promise<ImageSize> {

@@ -9,15 +9,18 @@ import type { Representation } from '../../core/server/response-cache.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'
-/** The Cache-Control value for built-in images. They are cached for only a day, as a release may change them. */
+/**
+ * The Cache-Control value for built-in images. They are cached for only a day, as a release may change them.
+ */
 const cacheOneDay = 'public, max-age=86400'
 
 const drawingsDirectory = new URL('./drawings/', import.meta.url)
 const drawings = new Set(readdirSync(drawingsDirectory))
 
 /**
- * Returns the built-in SVG image of a sample product, for a name such as `Indigo Kilim.svg`. An unknown name gets a
- * placeholder image instead of a 404, because products may have stored `/drawings/` URLs with any name.
+ * Returns the built-in SVG image of a sample product, for a name such as `Indigo Kilim.svg`. An unknown name
+ * gets a placeholder image instead of a 404, because products may have stored `/drawings/` URLs with any
+ * name.
  */
 async function readDrawing(name: string): Promise<Representation> {
   const file = name.toLowerCase().replaceAll(' ', '-')

@@ -44,7 +44,8 @@ class ImageUploader {
   }
 
   /**
-   * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds memory use.
+   * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds
+   * memory use.
    * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
    */
   async #add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {

@@ -15,15 +15,15 @@ import { previewBatch, type BatchResult as Result } from './stock.ts'
 import { Warnings } from './warnings.ts'
 
 /**
- * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms. Smaller batches
- * slow the import down: at half the size, each product takes 20% longer.
+ * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms.
+ * Smaller batches slow the import down: at half the size, each product takes 20% longer.
  */
 export const importBatchProductsMax = 100
 /** The size limit of one batch of imported products, which is committed as one log entry. */
 const importBatchSizeBytesMax = 128 * 1024
 /**
- * How many batches of an import are in flight: one commits while another is applied. More would delay shoppers' requests
- * without speeding up the import.
+ * How many batches of an import are in flight: one commits while another is applied. More would delay
+ * shoppers' requests without speeding up the import.
  */
 export const importBatchesInFlightMax = 2
 /** The most products for which a dry run reports a field-by-field diff. */
@@ -32,10 +32,14 @@ const importDiffMax = 1_000
 const ignoredColumnsMax = 500
 /** The most rejected lines that an import reports individually. */
 const rejectedLinesMax = 10_000
-/** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
+/**
+ * The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame.
+ */
 const importDetailsSizeBytesMax = 2 * 1024 * 1024
 
-/** How long an import retries a failed batch of products. This outlasts a Raft election of a second or two. */
+/**
+ * How long an import retries a failed batch of products. This outlasts a Raft election of a second or two.
+ */
 const importRetryMs = 10_000
 /** The delay between retries of an import batch. */
 const importRetryPauseMs = 250
@@ -45,13 +49,18 @@ const priorPriceWarning =
 
 /** An input line that was skipped, and why. */
 type RejectedLine = { readonly line: number; readonly reason: Message }
-/** A product change with its stock, the input line on which it starts, and the URLs that are to lead to the product. */
+/**
+ * A product change with its stock, the input line on which it starts, and the URLs that are to lead to the
+ * product.
+ */
 export type LineChange = Readonly<ImportedProduct> & {
   readonly line: number
   readonly oldPaths?: readonly string[] | undefined
 }
 
-/** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
+/**
+ * The size limit of one product's change. It is the limit of a log command, minus room for its other fields.
+ */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
 
 type Difference = NonNullable<ImportReport['diff']>[number]
@@ -122,9 +131,9 @@ export class ImportTally {
   }
 
   /**
-   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected because the
-   * batch was too large, and items with an id conflict if this batch committed ahead of an earlier batch, because that
-   * batch may have freed the variant id.
+   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected
+   * because the batch was too large, and items with an id conflict if this batch committed ahead of an
+   * earlier batch, because that batch may have freed the variant id.
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest
@@ -213,8 +222,8 @@ export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: strin
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
 /**
- * Commits one batch. It rethrows an error of the first batch. It retries a later batch for `importRetryMs` and then throws
- * `outcome-unknown`, because earlier batches have already changed the shop.
+ * Commits one batch. It rethrows an error of the first batch. It retries a later batch for `importRetryMs`
+ * and then throws `outcome-unknown`, because earlier batches have already changed the shop.
  */
 export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<Value>): Promise<Value> {
   const deadlineMs = performance.now() + importRetryMs
@@ -237,13 +246,15 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
 
 /** Returns a function that commits one batch of products. */
 function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
-  // The catalog version of the last committed batch. A new batch waits only for this node to apply that version.
+  // The catalog version of the last committed batch. A new batch waits only for this node to apply that
+  // version.
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {
     const changes = batch.map(({ change }) => change)
     const products = batch.map(({ change, stock }) => (stock === undefined ? { change } : { change, stock }))
-    // Derive the command id from the batch's product handles, not its index: a retried import may batch differently.
+    // Derive the command id from the batch's product handles, not its index: a retried import may batch
+    // differently.
     const handles = changes.map(({ handle }) => handle).join(' ')
     const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
     const result = await retryBatch(isFirst, () =>
@@ -257,8 +268,8 @@ function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }
 }
 
 /**
- * Commits all changes (each line is `[line, change, stock?]` as JSON) in pipelined batches, and waits until this node has applied
- * them. A dry run changes nothing. Calls `onProgress` after each batch.
+ * Commits all changes (each line is `[line, change, stock?]` as JSON) in pipelined batches, and waits until
+ * this node has applied them. A dry run changes nothing. Calls `onProgress` after each batch.
  */
 export async function sendAll(
   shop: AppContext,

@@ -11,7 +11,10 @@ import { toApiJson } from '../catalog/serializers.ts'
 import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
 
-/** How many products are exported between yields to the event loop. Blocking for seconds would stop Raft heartbeats. */
+/**
+ * How many products are exported between yields to the event loop. Blocking for seconds would stop Raft
+ * heartbeats.
+ */
 const productsPerTick = 50
 /** How long an export waits for a quorum before it does without stock. It outlasts an election. */
 const stockTimeoutMs = 2_000
@@ -70,7 +73,10 @@ async function* exportChunks(node: NodeApi, format: FileFormat, tracking: Tracki
   }
 }
 
-/** Streams the whole catalog as a CSV or JSON Lines download. Without a quorum it has no stock, and is marked as stale. */
+/**
+ * Streams the whole catalog as a CSV or JSON Lines download. Without a quorum it has no stock, and is marked
+ * as stale.
+ */
 export async function exportCatalog({ shop, context }: AdminVisit, format: FileFormat): Promise<Response> {
   const tracking = await readTracking(shop.node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })

@@ -23,7 +23,10 @@ type ImportOptions = z.output<typeof importQuery> &
     readonly retainsFile?: boolean
   }
 
-/** Spools an upload to disk and returns the task that imports it. @throws `disk-full`, or what `chunks` throws */
+/**
+ * Spools an upload to disk and returns the task that imports it.
+ * @throws `disk-full`, or what `chunks` throws
+ */
 export async function receiveImport(
   shop: AppContext,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -41,7 +44,8 @@ export async function receiveImport(
     await file.close()
     throw error
   }
-  // Command ids derive from this hash of the idempotency key and file, so a retried import resumes on any node.
+  // Command ids derive from this hash of the idempotency key and file, so a retried import resumes on any
+  // node.
   const name = [key ?? randomUUID(), hash.digest('hex'), deletesVariants].join('\0')
   const keyHash = createHash('sha256').update(name).digest('hex')
   const source = { type, file, deletesVariants }

@@ -10,7 +10,9 @@ import { initialCounts } from './batches.ts'
 import { PreviewFiles } from './preview-files.ts'
 import type { ImportReport, ImportJob } from './schemas.ts'
 
-/** The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster. */
+/**
+ * The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster.
+ */
 const concurrentImportsMax = 2
 /** How many import jobs a node retains, with their results. */
 const retainedImportJobsMax = 20
@@ -82,8 +84,8 @@ class ImportJobs {
   }
 
   /**
-   * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a retry. Returns null
-   * if this node does not hold the file.
+   * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a
+   * retry. Returns null if this node does not hold the file.
    */
   async #importLocalPreview(
     preview: string,
@@ -108,7 +110,10 @@ class ImportJobs {
     await this.#files.stop()
   }
 
-  /** Returns a job from any node. @throws `not-found` if the job has been evicted or its node is down */
+  /**
+   * Returns a job from any node.
+   * @throws `not-found` if the job has been evicted or its node is down
+   */
   async get(id: string): Promise<ImportJob> {
     const [job] = await this.#find(id)
     if (job !== undefined) return job
@@ -123,7 +128,10 @@ class ImportJobs {
     return (await this.#clusterImports.find(id)) as ImportJob[]
   }
 
-  /** Calls `listener` when the job changes, polling if it runs on another node. Returns the unsubscribe function. */
+  /**
+   * Calls `listener` when the job changes, polling if it runs on another node. Returns the unsubscribe
+   * function.
+   */
   subscribe(id: string, listener: (job: ImportJob) => void): () => void {
     if (this.#jobs.has(id)) {
       this.#changes.on(id, listener)

@@ -33,7 +33,10 @@ import { Spool, readLines } from './spool.ts'
 import { stockField } from './stock.ts'
 import type { Warn } from './warnings.ts'
 
-/** An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of products for which it names some. */
+/**
+ * An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of
+ * products for which it names some.
+ */
 export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }>
 
 /** Yield to the event loop after this many products. */
@@ -52,7 +55,10 @@ export const productLine = productPatchBody.extend({
     .optional(),
 })
 
-/** Yields the changes in file order. @throws `invalid-request` for a malformed file */
+/**
+ * Yields the changes in file order.
+ * @throws `invalid-request` for a malformed file
+ */
 async function* readChanges(
   shop: AppContext,
   { csv, file, deletesVariants }: ImportSource,
@@ -155,8 +161,8 @@ function hasReduction(change: ProductChange): boolean {
 }
 
 /**
- * Writes the valid changes to `changes` as `[line, change, stock?]`, and their redirects to `redirects` as `[line, redirect]`.
- * Reports their running count to `onProgress`.
+ * Writes the valid changes to `changes` as `[line, change, stock?]`, and their redirects to `redirects` as
+ * `[line, redirect]`. Reports their running count to `onProgress`.
  */
 export async function spoolChanges(
   shop: AppContext,

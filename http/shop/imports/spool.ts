@@ -15,8 +15,9 @@ function rethrowDiskFull(error: NodeJS.ErrnoException): never {
 }
 
 /**
- * An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. It may have
- * personal data, so it is encrypted with a key that only this object has: no erasure reaches the blocks that it frees.
+ * An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot
+ * leak it. It may have personal data, so it is encrypted with a key that only this object has: no erasure
+ * reaches the blocks that it frees.
  */
 export class Spool {
   readonly #handle: FileHandle
@@ -111,7 +112,10 @@ export async function* readLines(
   if (restLength > 0) yield rest.join('')
 }
 
-/** Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request` for invalid UTF-8. */
+/**
+ * Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request`
+ * for invalid UTF-8.
+ */
 function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
   return (chunk) => {

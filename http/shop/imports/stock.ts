@@ -44,7 +44,10 @@ function listImported({ node }: AppContext, { change, stock = [] }: ImportedProd
   })
 }
 
-/** Returns the dry run of a batch. Only voters have quantities, so it reads them from one. @throws `no-primary` */
+/**
+ * Returns the dry run of a batch. Only voters have quantities, so it reads them from one.
+ * @throws `no-primary`
+ */
 export async function previewBatch(
   shop: AppContext,
   products: readonly ImportedProduct[],

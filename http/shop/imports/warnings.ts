@@ -8,7 +8,10 @@ const importWarningProductsMax = 1_000
 /** The size limit of the products that all warnings of an import name. */
 const importWarningsSizeBytesMax = 256 * 1024
 
-/** Reports that something in a file arrived with less, or was read on an assumption. Equal messages are counted together. */
+/**
+ * Reports that something in a file arrived with less, or was read on an assumption. Equal messages are
+ * counted together.
+ */
 export type Warn = (code: ImportWarning['code'], message: Message) => void
 
 type Subject = ImportWarning['products'][number]

@@ -9,7 +9,10 @@ function noSuchInvoice(): SoukError {
   return new SoukError('not-found', 'there is no such invoice or credit note')
 }
 
-/** Returns the document with this number. @throws `not-found`, `no-primary` */
+/**
+ * Returns the document with this number.
+ * @throws `not-found`, `no-primary`
+ */
 export async function requireInvoice({ node }: AppContext, number = ''): Promise<Invoice> {
   const invoice = isInvoiceNumber(number) ? await node.invoices.get(number) : null
   if (invoice === null) throw noSuchInvoice()
@@ -26,7 +29,10 @@ export async function requireOwnInvoice(shop: AppContext, order: OrderId, number
   return omitRetainedBuyer(invoice)
 }
 
-/** Withdraws an invoice and issues it anew, once. Returns the number of its order's current invoice. @throws `not-found`, `conflict` */
+/**
+ * Withdraws an invoice and issues it anew, once. Returns the number of its order's current invoice.
+ * @throws `not-found`, `conflict`
+ */
 export async function reissueInvoice(shop: AppContext, number = ''): Promise<string> {
   const { order } = await requireInvoice(shop, number)
   return await shop.node.orders.reissueInvoice(order, number)

@@ -1,4 +1,7 @@
-/** The HTML of an invoice or credit note. It is rendered from the stored document alone, never from current settings. */
+/**
+ * The HTML of an invoice or credit note. It is rendered from the stored document alone, never from current
+ * settings.
+ */
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'

@@ -1,4 +1,7 @@
-/** Maps a document to the data model of EN 16931, in the UBL names that `@e-invoice-eu/core` converts to Factur-X. */
+/**
+ * Maps a document to the data model of EN 16931, in the UBL names that `@e-invoice-eu/core` converts to
+ * Factur-X.
+ */
 
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
@@ -31,7 +34,10 @@ type Item = {
 }
 type Source = Invoice & { readonly i18n: I18n; readonly digits: number }
 
-/** Returns why a document for a buyer with a VAT ID can't be an e-invoice, or null if it can. `digits` are the currency's. */
+/**
+ * Returns why a document for a buyer with a VAT ID can't be an e-invoice, or null if it can. `digits` are the
+ * currency's.
+ */
 export function findEInvoiceProblem(
   { seller, sellerCountry, buyer }: Invoice,
   digits: number,
@@ -46,8 +52,9 @@ export function findEInvoiceProblem(
 }
 
 /**
- * Returns the lines at one rate: the goods, the share of the shipping, and whatever else a credit note gives or deducts. Their
- * net amounts must sum to the rate's (BR-S-08), so they are allocated instead of rounded one by one.
+ * Returns the lines at one rate: the goods, the share of the shipping, and whatever else a credit note gives
+ * or deducts. Their net amounts must sum to the rate's (BR-S-08), so they are allocated instead of rounded
+ * one by one.
  */
 function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   const { i18n, lines, shipping, fee, adjustment, pricesIncludeTax } = source
@@ -79,7 +86,9 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]
 }
 
-/** Returns a rate's category from UNTDID 5305. `O` is never used, because it forbids the VAT IDs (BR-O-02). */
+/**
+ * Returns a rate's category from UNTDID 5305. `O` is never used, because it forbids the VAT IDs (BR-O-02).
+ */
 function toCategory({ exemption, seller }: Source, rate: string) {
   // An export needs the seller's VAT ID (BR-G-02).
   const isExport = exemption?.reason === 'export' && getTaxIds(seller).vatId !== ''
@@ -233,7 +242,10 @@ function toDelivery(source: Source) {
   }
 }
 
-/** The codes are from UNTDID 4461: a credit transfer, and one that is not defined. A transfer needs an account (BR-61). */
+/**
+ * The codes are from UNTDID 4461: a credit transfer, and one that is not defined. A transfer needs an account
+ * (BR-61).
+ */
 function toPaymentMeans({ payment, orderNumber }: Source) {
   if (payment?.account === undefined) return { 'cbc:PaymentMeansCode': '1' }
   const { iban, holder, bic } = payment.account
@@ -278,7 +290,9 @@ function prune(value: unknown): unknown {
   return Array.isArray(value) ? entries.map(([, part]) => part) : Object.fromEntries(entries)
 }
 
-/** Returns the e-invoice of a document, or null if its buyer has no VAT ID or `findEInvoiceProblem` finds one. */
+/**
+ * Returns the e-invoice of a document, or null if its buyer has no VAT ID or `findEInvoiceProblem` finds one.
+ */
 export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: number): Ubl | null {
   const { buyer, kind, corrects, replaces, timeZone } = invoice
   if (!buyer?.vatId || findEInvoiceProblem(invoice, digits) !== null) return null

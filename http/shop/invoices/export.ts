@@ -18,7 +18,9 @@ function dateColumn(read: (row: Row) => string | null | undefined) {
   }
 }
 
-/** One row per document and tax rate. A credit note is negative, so that each column of amounts can be summed. */
+/**
+ * One row per document and tax rate. A credit note is negative, so that each column of amounts can be summed.
+ */
 const columns: Columns<Row> = {
   Number: ({ number }) => number,
   Type: ({ kind }) => kind,
@@ -74,7 +76,10 @@ export async function* formatInvoicesCsv(
     yield formatRows(columns, toRows(invoice, node.catalog.currency().digits), decimalMark)
 }
 
-/** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */
+/**
+ * Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error
+ * response.
+ */
 export async function exportInvoices(
   { shop, context }: AppRequest,
   { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,

@@ -1,4 +1,7 @@
-/** What an invoice or credit note says, as plain texts. Its HTML and its PDF are both rendered from this, so they can't disagree. */
+/**
+ * What an invoice or credit note says, as plain texts. Its HTML and its PDF are both rendered from this, so
+ * they can't disagree.
+ */
 
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
@@ -176,7 +179,10 @@ function toTaxes(source: Source): Sheet['taxes'] {
   }
 }
 
-/** Returns why a document has no tax, or '' if it does not say. The standard text of an export is only for goods that are shipped. */
+/**
+ * Returns why a document has no tax, or '' if it does not say. The standard text of an export is only for
+ * goods that are shipped.
+ */
 export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
   if (exemption === undefined) return ''
   const reason = exemption.reason === 'export' && requiresShipping === false ? 'other' : exemption.reason

@@ -1,4 +1,7 @@
-/** The shopper's invoices and credit notes. Their numbers can be guessed, so each is reached only through its order. */
+/**
+ * The shopper's invoices and credit notes. Their numbers can be guessed, so each is reached only through its
+ * order.
+ */
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'

@@ -16,7 +16,10 @@ export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an 
 /** An e-mail as it would be sent now. */
 export type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
 
-/** Returns the event and the audience in the request path. @throws `not-found` if either is malformed */
+/**
+ * Returns the event and the audience in the request path.
+ * @throws `not-found` if either is malformed
+ */
 export function pathMail(context: Context): [event: number, audience: Audience] {
   return [
     pathId(context, 'event', (raw) => Number(eventIdField.parse(raw)), 'email'),
@@ -24,12 +27,18 @@ export function pathMail(context: Context): [event: number, audience: Audience] 
   ]
 }
 
-/** Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to it. */
+/**
+ * Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to
+ * it.
+ */
 export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): boolean {
   return !type.startsWith('account.') || hasPermission(staff, 'system')
 }
 
-/** Renders the e-mail that the request path names. @throws `not-found`, `forbidden` or `no-primary` */
+/**
+ * Renders the e-mail that the request path names.
+ * @throws `not-found`, `forbidden` or `no-primary`
+ */
 export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
   const preview = await shop.node.mail.previews.get(...pathMail(context))
   if (!mayReadMail(staff, preview.event))

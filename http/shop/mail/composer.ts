@@ -31,7 +31,10 @@ function attachImages(block: Block): Attachment[] {
 
 const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
-/** Returns the renderer of e-mails, which uses the shop's current language and branding. Each audience's replies go to the other. */
+/**
+ * Returns the renderer of e-mails, which uses the shop's current language and branding. Each audience's
+ * replies go to the other.
+ */
 export function createMailComposer(shop: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience) => {
     const { brand } = shop.branding

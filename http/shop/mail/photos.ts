@@ -1,4 +1,7 @@
-/** The product photos of an e-mail. They are attached, so they show without a request that would tell when it is read. */
+/**
+ * The product photos of an e-mail. They are attached, so they show without a request that would tell when it
+ * is read.
+ */
 
 import type { Attachment } from '../../../node/shop/mail/mail.ts'
 import { isSoukError } from '../../../node/util/errors.ts'

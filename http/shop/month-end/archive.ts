@@ -17,9 +17,13 @@ import { formatSums } from './export.ts'
 import type { archiveQuery } from './schemas.ts'
 import { countDocuments, getCurrentMonth } from './summary.ts'
 
-/** The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each. */
+/**
+ * The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each.
+ */
 export const archivedDocumentsMax = 200_000
-/** Each download has one PDF in the staff's queue at a time, so a single document waits for at most this many. */
+/**
+ * Each download has one PDF in the staff's queue at a time, so a single document waits for at most this many.
+ */
 const downloadsMax = 2
 const retryDelayMs = 1_000
 const retriesMax = 30
@@ -47,7 +51,9 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
   }
 }
 
-/** Returns the instants from the start of a month or day in the earliest time zone to its end in the latest. */
+/**
+ * Returns the instants from the start of a month or day in the earliest time zone to its end in the latest.
+ */
 function toRange(date: string): { from: string; to: string } {
   const [earliest, latest] = ['+14:00', '-12:00']
   return date.length === 7
@@ -71,7 +77,10 @@ async function* listDated({ node }: AppContext, date: string, limit: number): As
   }
 }
 
-/** Yields the files of a month or one of its days. Documents that are issued meanwhile are left out, so the files agree. */
+/**
+ * Yields the files of a month or one of its days. Documents that are issued meanwhile are left out, so the
+ * files agree.
+ */
 async function* listEntries(
   shop: AppContext,
   summary: MonthSummary,
@@ -107,7 +116,9 @@ async function* listEntries(
   }
 }
 
-/** The slot is taken only once the body is read, because a response that is never read would never free it. */
+/**
+ * The slot is taken only once the body is read, because a response that is never read would never free it.
+ */
 async function* streamArchive(
   shop: AppContext,
   entries: AsyncIterable<ZipEntry>,
@@ -125,8 +136,10 @@ async function* streamArchive(
 }
 
 /**
- * Responds with a ZIP archive of a month's documents. A later failure aborts the connection, and leaves no readable archive.
- * @throws `no-primary`, `overloaded`, or `invalid-request` if the month lacks the day or has too many documents
+ * Responds with a ZIP archive of a month's documents. A later failure aborts the connection, and leaves no
+ * readable archive.
+ * @throws `no-primary`, `overloaded`, or `invalid-request` if the month lacks the day or has too many
+ * documents
  */
 export async function downloadArchive(
   { shop, context }: AppRequest,

@@ -71,7 +71,10 @@ function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: 
   </div>`
 }
 
-/** Returns the columns of amounts. Shipping is with tax if prices are, so that it is the sum of what the documents print. */
+/**
+ * Returns the columns of amounts. Shipping is with tax if prices are, so that it is the sum of what the
+ * documents print.
+ */
 function listColumns(shop: AppContext, hasReissues: boolean) {
   const { pricesIncludeTax } = shop.node.quotes.settings().value
   const columns: Column[] = [

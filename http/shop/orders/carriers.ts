@@ -27,12 +27,17 @@ export function trackingUrl({ carrier = '', tracking }: Tracking): string | null
   return known === undefined ? null : `${known[1]}${encodeURIComponent(tracking.replaceAll(' ', ''))}`
 }
 
-/** Returns the tracking numbers in a text that separates them with commas, semicolons, bars or line breaks. */
+/**
+ * Returns the tracking numbers in a text that separates them with commas, semicolons, bars or line breaks.
+ */
 export function splitTracking(text: string): string[] {
   return text.split(/[,;|\r\n]/).flatMap((number) => number.trim() || [])
 }
 
-/** Returns the tracking of a shipment, without empty fields. A carrier alone is valid: the shopper still sees who delivers. */
+/**
+ * Returns the tracking of a shipment, without empty fields. A carrier alone is valid: the shopper still sees
+ * who delivers.
+ */
 export function toTracking(carrier = '', [tracking, ...additionalTracking]: readonly string[]): Tracking {
   return {
     ...(carrier !== '' && { carrier }),

@@ -70,8 +70,8 @@ function findSteps(order: OrderRecord, step: OrderStep): OrderRecord['history'] 
 }
 
 /**
- * Returns the comma-separated references, such as payment ids, that were recorded with the order's changes to status
- * `step`.
+ * Returns the comma-separated references, such as payment ids, that were recorded with the order's changes to
+ * status `step`.
  */
 function joinReferences(order: OrderRecord, step: OrderStep): string {
   return findSteps(order, step)
@@ -79,7 +79,9 @@ function joinReferences(order: OrderRecord, step: OrderStep): string {
     .join(', ')
 }
 
-/** One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows. */
+/**
+ * One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows.
+ */
 const columns: Columns<Row> = {
   Number: ({ order }) => order.number,
   Id: ({ order }) => order.id,
@@ -162,8 +164,9 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row
 }
 
 /**
- * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers mark the file
- * as stale. The first page is read before streaming starts, so its failure still gets an error response.
+ * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers
+ * mark the file as stale. The first page is read before streaming starts, so its failure still gets an error
+ * response.
  */
 export async function exportOrders(
   { shop, context }: AppRequest,
@@ -178,7 +181,8 @@ export async function exportOrders(
       : `${JSON.stringify(serializeOrder(order, currency))}\n`
   const read = async (cursor: string): Promise<OrderPage> => {
     const page = await shop.node.orders.list({ ...filter, cursor })
-    // Abort the download if a later page is stale, because the headers that would mark it so are already sent.
+    // Abort the download if a later page is stale, because the headers that would mark it so are already
+    // sent.
     if (page.stale && !first.stale) throw new SoukError('no-primary', 'the quorum was lost during the export')
     return page
   }

@@ -11,14 +11,20 @@ import { invalidAddress, readContactFields, type ReadOptions } from '../addresse
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
 
-/** Returns the order that an idempotency key has created, or null. @throws `no-primary` */
+/**
+ * Returns the order that an idempotency key has created, or null.
+ * @throws `no-primary`
+ */
 export async function findOrderByKey({ shop, user, key }: Attempt): Promise<OrderRecord | null> {
   const { orders } = shop.node
   const found = await orders.get(orders.computeId(user, key), user).catch(ignoreNotFound)
   return found?.order ?? null
 }
 
-/** Reads a contact like `readContactFields`. In a shop with rates, an address needs a country, or it would be priced as domestic. */
+/**
+ * Reads a contact like `readContactFields`. In a shop with rates, an address needs a country, or it would be
+ * priced as domestic.
+ */
 export function readContact(shop: AppContext, contact: Contact, options: Omit<ReadOptions, 'prefix'> = {}) {
   const { country, address, postalCode, city, region, billingAddress } = contact
   const lacksCountry =
@@ -30,7 +36,8 @@ export function readContact(shop: AppContext, contact: Contact, options: Omit<Re
 }
 
 /**
- * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require more fields.
+ * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require
+ * more fields.
  * @throws `invalid-request` if the contact of a new order is not valid, `no-primary`
  */
 export async function requireContact(attempt: Attempt, contact: Contact): Promise<Contact> {

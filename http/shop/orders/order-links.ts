@@ -8,14 +8,16 @@ import { sessionLifetimeMs } from '../../core/limits.ts'
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs
 /**
- * How long the link in an email opens its order: 90 days, which covers delivery and returns. After a rotation of the cluster
- * secret, the old signing key must be retained this long, or existing links stop working (docs/operating.md).
+ * How long the link in an email opens its order: 90 days, which covers delivery and returns. After a rotation
+ * of the cluster secret, the old signing key must be retained this long, or existing links stop working
+ * (docs/operating.md).
  */
 export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
 
 /**
- * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and the invoices:
- * a `payment` token also reaches the provider, and anybody who knows the order's number and email address.
+ * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and
+ * the invoices: a `payment` token also reaches the provider, and anybody who knows the order's number and
+ * email address.
  */
 export type LinkScope = 'order' | 'payment'
 
@@ -43,7 +45,10 @@ export function isLinkable(order: OrderRecord): boolean {
   return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
 }
 
-/** Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones went to somebody else. */
+/**
+ * Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones
+ * went to somebody else.
+ */
 export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
   return claims.emailChangeIndex === order.emailChangeIndex
 }
@@ -53,7 +58,9 @@ export function redactOrderLinks(text: string): string {
   return text.replaceAll(/(?<=(?:token|reference)=)[op]\d+\.[\w.-]+/g, 'hidden')
 }
 
-/** Issues and verifies the signed links that open one order without a session. A link is a bearer credential. */
+/**
+ * Issues and verifies the signed links that open one order without a session. A link is a bearer credential.
+ */
 export class OrderLinks {
   readonly #signer: TokenSigner
   /** The base of every link. */
@@ -76,7 +83,9 @@ export class OrderLinks {
     })
   }
 
-  /** Returns the link for the customer's email. It shows the whole order, read-only, and lets its holder pay. */
+  /**
+   * Returns the link for the customer's email. It shows the whole order, read-only, and lets its holder pay.
+   */
   url(order: LinkTarget, issuedAtMs?: number): string {
     return `${this.shopUrl}/orders/${order.id}?token=${this.sign('order', order, issuedAtMs)}`
   }
@@ -98,8 +107,9 @@ export class OrderLinks {
   }
 
   /**
-   * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session cookie may
-   * belong to the other host. Returns null for any other URL, including an already swapped one, so redirects cannot loop.
+   * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session
+   * cookie may belong to the other host. Returns null for any other URL, including an already swapped one, so
+   * redirects cannot loop.
    */
   findOtherReturnUrl(requested: string): string | null {
     const { hostname, pathname, search, searchParams } = new URL(requested)

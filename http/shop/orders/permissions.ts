@@ -25,7 +25,10 @@ export function canChange(staff: Staff, to: OrderChange['to']): boolean {
   return hasPermission(staff, permissions[to])
 }
 
-/** Requires a permission besides the one of the route. @throws `forbidden` */
+/**
+ * Requires a permission besides the one of the route.
+ * @throws `forbidden`
+ */
 export function requirePermission(staff: Staff, permission: Permission): void {
   if (!hasPermission(staff, permission))
     throw new SoukError(
@@ -34,7 +37,10 @@ export function requirePermission(staff: Staff, permission: Permission): void {
     )
 }
 
-/** Requires the permission for a transition. @throws `forbidden` */
+/**
+ * Requires the permission for a transition.
+ * @throws `forbidden`
+ */
 export function requireChange(staff: Staff, to: OrderChange['to']): void {
   requirePermission(staff, permissions[to])
 }

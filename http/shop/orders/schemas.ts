@@ -92,7 +92,9 @@ export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, lo
 
 type OrderListParams = Omit<z.output<typeof adminOrdersQuery>, 'local'>
 
-/** Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone. */
+/**
+ * Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone.
+ */
 export function toOrderQuery(
   { i18n, node }: AppContext,
   { sort, review, ...query }: OrderListParams,
@@ -409,7 +411,10 @@ export const orderChangeSpec = {
   problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
 } as const
 
-/** Returns the order id in the path. @throws `not-found` if it is malformed. */
+/**
+ * Returns the order id in the path.
+ * @throws `not-found` if it is malformed.
+ */
 export function pathOrder(context: Context): OrderId {
   return pathId(context, 'id', parseOrderId, 'order')
 }

@@ -34,14 +34,17 @@ import { findWayToPay } from './payment/provider.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
 
 /**
- * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
- * or recovery. An ETag from before a restore therefore never matches a different change after it.
+ * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with
+ * every restore or recovery. An ETag from before a restore therefore never matches a different change after
+ * it.
  */
 export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
   return String(node.timelineOffset() + history.length)
 }
 
-/** Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has. */
+/**
+ * Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has.
+ */
 export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
   if (shown === null || shown === undefined) return undefined
   const revision = shown - node.timelineOffset()
@@ -120,7 +123,10 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
   })
 }
 
-/** Serializes an order for its shopper, without staff's names and metadata, payment references, holds and the erasure flag. */
+/**
+ * Serializes an order for its shopper, without staff's names and metadata, payment references, holds and the
+ * erasure flag.
+ */
 export function serializeOrderForShopper(
   { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
   currency: Currency,

@@ -139,7 +139,10 @@ const countriesField = z
 const disabled = { enabled: false, instructions: '' }
 const methodResponse = z.object({ enabled: z.boolean(), instructions: z.string() })
 
-/** The endpoints for the manual payment methods. Only owners write them, because they say where the money goes. */
+/**
+ * The endpoints for the manual payment methods. Only owners write them, because they say where the money
+ * goes.
+ */
 export const paymentMethodRoutes = singletonEndpoints('/api/admin/payment-methods', {
   get: { permission: 'catalog:read', summary: 'Get the settings for bank transfer and payment on delivery' },
   put: {

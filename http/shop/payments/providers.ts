@@ -4,7 +4,10 @@ import type { Services } from '../../core/context.ts'
 import { type OrderLinks, getOrderLinks } from '../orders/order-links.ts'
 import { type PaymentProvider, paymentProviders } from '../orders/payment/provider.ts'
 
-/** Returns the provider for `--payment-url`: a page that gets a signed reference, and reports payments through the API. */
+/**
+ * Returns the provider for `--payment-url`: a page that gets a signed reference, and reports payments through
+ * the API.
+ */
 function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider {
   const link = (order: OrderRecord): string => {
     const url = new URL(pageUrl)

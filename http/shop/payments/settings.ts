@@ -29,7 +29,10 @@ function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings)
     }
 }
 
-/** Returns typed settings as they are stored. @throws `invalid-request` with `errors` by field */
+/**
+ * Returns typed settings as they are stored.
+ * @throws `invalid-request` with `errors` by field
+ */
 export function preparePaymentSettings(typed: PaymentSettings): PaymentSettings {
   const { account } = typed.bankTransfer
   const bankTransfer = { ...typed.bankTransfer, ...(account && { account: normalizeAccount(account) }) }

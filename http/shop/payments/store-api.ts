@@ -44,7 +44,10 @@ const paymentResponseSchema = visibleOrderSchema
 /** An event embeds its object, which can be larger than other JSON bodies. */
 const eventSizeBytesMax = 512 * 1024
 
-/** The endpoints for the shop's payment methods, for the payment page, and for Stripe's events, which any node takes. */
+/**
+ * The endpoints for the shop's payment methods, for the payment page, and for Stripe's events, which any node
+ * takes.
+ */
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that the shop has. A cart’s quote lists those that can take it',

@@ -13,7 +13,10 @@ import { listWaysToPay, getPaymentProvider, type PaymentProvider } from '../orde
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
 
-/** Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is unavailable. */
+/**
+ * Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is
+ * unavailable.
+ */
 async function forwardView(shop: AppContext, access: OrderAccess, provider: PaymentProvider): Promise<View> {
   const { i18n } = shop
   const { order } = access.found

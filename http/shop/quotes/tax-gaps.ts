@@ -13,9 +13,15 @@ import { describeCountries } from './admin/places.ts'
 
 /** What the merchant has yet to decide. */
 export type TaxGaps = {
-  /** Whether the shop ships to other member states of the EU, and the merchant has not said whose VAT applies there. */
+  /**
+   * Whether the shop ships to other member states of the EU, and the merchant has not said whose VAT applies
+   * there.
+   */
   readonly isEuOpen: boolean
-  /** The countries of which some part has neither a rate nor a reason for no tax. `otherCountries` is the rest of the world. */
+  /**
+   * The countries of which some part has neither a rate nor a reason for no tax. `otherCountries` is the rest
+   * of the world.
+   */
   readonly countries: readonly string[]
   /** Why places that the shop does not ship to are among the gaps, as a sentence, or ''. */
   readonly note: string
@@ -26,7 +32,10 @@ type Gaps = Omit<TaxGaps, 'note'>
 const gapsOfDeliveries = new WeakMap<CheckoutSettings, Gaps>()
 const gapsOfWorld = new WeakMap<CheckoutSettings, Gaps>()
 
-/** Returns the regions of a country that orders can come from. Undefined stands for a whole country without a list of regions. */
+/**
+ * Returns the regions of a country that orders can come from. Undefined stands for a whole country without a
+ * list of regions.
+ */
 function listServedRegions(
   settings: CheckoutSettings,
   country: string,

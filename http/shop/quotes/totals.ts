@@ -10,8 +10,8 @@ type Formats = Pick<I18n, 't' | 'money' | 'percent'>
 type Amount = { readonly label: string; readonly value: string }
 
 /**
- * Returns the rows `before` a quote's total (subtotal, discount, shipping and added taxes), and the taxes `included` in it.
- * A quote that is just its lines has none.
+ * Returns the rows `before` a quote's total (subtotal, discount, shipping and added taxes), and the taxes
+ * `included` in it. A quote that is just its lines has none.
  */
 export function listTotals(
   i18n: Formats,

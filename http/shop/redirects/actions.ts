@@ -12,7 +12,10 @@ import { isOldHomeUrl } from './standard-urls.ts'
 const [listedMax, examinedMax] = [100, 1_000]
 const exportPageSize = 500
 
-/** Returns the redirect that the path names. @throws `not-found` */
+/**
+ * Returns the redirect that the path names.
+ * @throws `not-found`
+ */
 export function requireRedirect({ shop, context }: AppRequest): Redirect {
   const redirect = shop.node.redirects.get(context.req.param('id') ?? '')
   if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')

@@ -7,7 +7,10 @@ import { toSourcePath } from './input.ts'
 import { listSegments, toLocalUrl } from './live-pages.ts'
 import { isLocale, isPrivatePath } from './standard-urls.ts'
 
-/** A page's path has words, and at most the extension of a document. This leaves out e-mail addresses, markup and files. */
+/**
+ * A page's path has words, and at most the extension of a document. This leaves out e-mail addresses, markup
+ * and files.
+ */
 const pagePath = /^(?:\/(?:[\p{L}\p{M}\p{N}_,+~™®-]|%20)+)+(?:\.(?:html?|pdf))?$/u
 const probedPrefix = /\/(?:wp-|cgi-bin|phpmyadmin|phpinfo|actuator|administrator|xmlrpc|_)/
 const probedFirstSegment = /^\/(?:wp|wordpress|vendor|owa|graphql|server-status|cdn|cdn-cgi|apps)(?:\/|$)/
@@ -18,7 +21,9 @@ const identifier = /\d{9}|[\da-f]{8}-[\da-f]{4}-|(?<![a-z\d])(?=[a-z]*\d)[a-z\d]
 /** Slugs are in lower case, or capitalized by words. */
 const mixedCase = /(?:[a-z\d][A-Z].*){3}/
 
-/** Returns the path under which a URL is counted, or null if it is noise, or may say something about a person. */
+/**
+ * Returns the path under which a URL is counted, or null if it is noise, or may say something about a person.
+ */
 function toCountedPath(url: URL): string | null {
   if (url.pathname === '/')
     return (

@@ -10,7 +10,9 @@ import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { isReserved, localOrigin } from './live-pages.ts'
 
-/** Returns the path under which the table has a URL. Unlike a command, it can fold the case of all letters. */
+/**
+ * Returns the path under which the table has a URL. Unlike a command, it can fold the case of all letters.
+ */
 export function toSourcePath({ pathname, search }: URL): string {
   const folded = normalizeUnicode(toCanonicalPath(pathname + search), 'NFC').toLowerCase()
   return toCanonicalPath(folded)

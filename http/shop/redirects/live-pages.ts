@@ -27,7 +27,10 @@ export function isReserved(path: string): boolean {
   return isForOperators(path) || /^\/(?:api|assets|pictures|drawings|\.well-known)(?:\/|$)/.test(path)
 }
 
-/** Returns whether a product's URL has the id that Shopify gave a variant. Its export has no ids, so Souk can't know them. */
+/**
+ * Returns whether a product's URL has the id that Shopify gave a variant. Its export has no ids, so Souk
+ * can't know them.
+ */
 export function hasForeignVariant({ variants }: Product, query: URLSearchParams): boolean {
   const id = query.get('variant') ?? ''
   return /^\d{6,}$/.test(id) && variants.every((variant) => variant.id !== id)
@@ -53,7 +56,9 @@ function translateVariant(product: Product, given: URLSearchParams): URLSearchPa
   return query
 }
 
-/** Returns whether shoppers see the product, collection or page that a path names. Undefined if there is none. */
+/**
+ * Returns whether shoppers see the product, collection or page that a path names. Undefined if there is none.
+ */
 export function isPublished(
   { node }: SharedContext,
   [kind, handle = '']: readonly string[],
@@ -70,7 +75,10 @@ function hasPage(shop: AppContext, segments: readonly string[], path: string): b
   return isPublished(shop, segments) === true
 }
 
-/** Returns the URL of the page that differs from `url` at most by case, slashes and another shop's variant. Null if there is none. */
+/**
+ * Returns the URL of the page that differs from `url` at most by case, slashes and another shop's variant.
+ * Null if there is none.
+ */
 export function findLivePage(shop: AppContext, url: URL): string | null {
   const given = listSegments(url)
   for (const segments of [given, given.map((segment) => normalizeUnicode(segment, 'NFC').toLowerCase())]) {

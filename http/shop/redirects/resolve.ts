@@ -1,4 +1,7 @@
-/** Finds where a URL without a page leads: to another spelling of it, by the table of redirects, or by a standard URL. */
+/**
+ * Finds where a URL without a page leads: to another spelling of it, by the table of redirects, or by a
+ * standard URL.
+ */
 
 import type { Context } from 'hono'
 import { isTrackingParameter, toCanonicalPath } from '../../../node/shop/redirects/redirect.ts'
@@ -66,7 +69,10 @@ class Resolution {
     return null
   }
 
-  /** A redirect for the path with its query comes first. One for the path alone passes the query on, within the shop. */
+  /**
+   * A redirect for the path with its query comes first. One for the path alone passes the query on, within
+   * the shop.
+   */
   #findTarget(url: URL): URL | null {
     const { shop, context } = this.#request
     const { redirects } = shop.node
@@ -86,7 +92,10 @@ class Resolution {
   }
 }
 
-/** Returns the Location for a local URL that has no page, or null. @throws `too-many-requests` */
+/**
+ * Returns the Location for a local URL that has no page, or null.
+ * @throws `too-many-requests`
+ */
 export async function findLocation(request: AppRequest, href: string): Promise<string | null> {
   const url = toLocalUrl(href)
   const tracking = [...url.searchParams].filter(([name]) => isTrackingParameter(name))

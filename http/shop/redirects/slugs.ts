@@ -1,4 +1,7 @@
-/** WordPress's slugs, where they differ from handles. They follow its `remove_accents` and `sanitize_title_with_dashes`. */
+/**
+ * WordPress's slugs, where they differ from handles. They follow its `remove_accents` and
+ * `sanitize_title_with_dashes`.
+ */
 
 import { LruMap } from '../../../node/util/lru.ts'
 import { normalizeUnicode, plainSpellings } from '../../../node/util/unicode.ts'

@@ -75,7 +75,9 @@ const legalPages: readonly (readonly [pattern: RegExp, kind: LegalPageKind])[] =
   [under('shipping-policy versandarten'), 'shipping'],
 ]
 
-/** The parameters by which WordPress names a page of `/` or `/index.php`, with the URL that each stands for. */
+/**
+ * The parameters by which WordPress names a page of `/` or `/index.php`, with the URL that each stands for.
+ */
 const wordPressParameters = new Map<string, (value: string) => string>([
   ['s', (q) => `/products${toQueryString({ q })}`],
   ['product', (slug) => `/product/${encodeURIComponent(slug)}`],
@@ -141,7 +143,10 @@ async function* listFiltered(
   }
 }
 
-/** Shopify exports no collections, so until the merchant has created one, the list of the same name stands in for it. */
+/**
+ * Shopify exports no collections, so until the merchant has created one, the list of the same name stands in
+ * for it.
+ */
 async function* listCollections(request: AppRequest, slug: string, query: URLSearchParams): Candidates {
   const { collections } = request.shop.node
   const { q } = Object.fromEntries(query)
@@ -153,7 +158,10 @@ async function* listCollections(request: AppRequest, slug: string, query: URLSea
   else if (found.published) yield collectionPath(found)
 }
 
-/** Returns what `/collections/HANDLE/TAGS` stands for if no collection has the handle. One that redirects to a collection keeps the tags. */
+/**
+ * Returns what `/collections/HANDLE/TAGS` stands for if no collection has the handle. One that redirects to a
+ * collection keeps the tags.
+ */
 function listTagged({ shop: { node } }: AppRequest, handle: string, tags: string, search: string): string[] {
   if (handle === 'all' || node.collections.find(handle) !== null) return []
   const path = collectionPath({ handle })
@@ -170,7 +178,10 @@ function findContentPage({ shop: { node } }: AppRequest, slug: string): string[]
   return page ? [contentPageHref(page)] : []
 }
 
-/** Yields what a URL of Shopify or WooCommerce may stand for. @throws `too-many-requests` */
+/**
+ * Yields what a URL of Shopify or WooCommerce may stand for.
+ * @throws `too-many-requests`
+ */
 export async function* listStandardTargets(request: AppRequest, url: URL): Candidates {
   const { search, searchParams: query } = url
   const segments = listSegments(url).map((segment) => segment.toLowerCase())
@@ -207,7 +218,9 @@ export async function* listStandardTargets(request: AppRequest, url: URL): Candi
 
 const privatePaths = under('orders new-password \\d+', '/.+')
 
-/** Returns whether a path, without its first slash, is below a shopper's own pages, where it may have a token. */
+/**
+ * Returns whether a path, without its first slash, is below a shopper's own pages, where it may have a token.
+ */
 export function isPrivatePath(path: string): boolean {
   return privatePaths.test(path) && !/^\d{4}\//.test(path)
 }

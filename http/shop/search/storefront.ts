@@ -17,7 +17,10 @@ import { suggest, suggestionsQuery } from './actions.ts'
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60
 
-/** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
+/**
+ * Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA
+ * combobox).
+ */
 function option(href: string, ...content: Content[]): Html {
   return html`<a role="option" class="inline" aria-selected="false" tabindex="-1" href="${href}"
     >${content}</a

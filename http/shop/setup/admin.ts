@@ -133,7 +133,9 @@ export const checklistSection = dashboardSections.fill({
   },
 })
 
-/** The dashboard's warning of gaps in the tax rates. The checklist asks to replace the sample's rates first. */
+/**
+ * The dashboard's warning of gaps in the tax rates. The checklist asks to replace the sample's rates first.
+ */
 export const taxNotice = dashboardNotices.fill({
   position: 20,
   permission: 'finances:read',

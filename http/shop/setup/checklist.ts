@@ -1,4 +1,7 @@
-/** The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done follows from the shop. */
+/**
+ * The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done
+ * follows from the shop.
+ */
 
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
@@ -191,7 +194,10 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
   return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
 }
 
-/** Skips a step, or takes the skip back. @throws `invalid-request`, and like a setting's write */
+/**
+ * Skips a step, or takes the skip back.
+ * @throws `invalid-request`, and like a setting's write
+ */
 export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
   if (isSkipped && !isSkippable(id))
     throw invalidField(

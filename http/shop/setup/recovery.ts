@@ -30,7 +30,10 @@ export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): strin
       )
 }
 
-/** Records that the file with this code is stored. @throws `invalid-request`, and like a setting's write */
+/**
+ * Records that the file with this code is stored.
+ * @throws `invalid-request`, and like a setting's write
+ */
 export async function confirmRecoveryFile(
   { node, readRecoveryCode }: AppContext,
   typed: string,

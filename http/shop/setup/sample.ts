@@ -1,4 +1,7 @@
-/** Tells the launcher's sample content from the merchant's own, and removes it. An edit makes an item the merchant's. */
+/**
+ * Tells the launcher's sample content from the merchant's own, and removes it. An edit makes an item the
+ * merchant's.
+ */
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
@@ -34,7 +37,9 @@ const recordSchema = z.object({
     ['collections', ...settingParts].map((part) => [part, z.array(z.string()).optional()]),
   ),
 })
-/** The sample as it was loaded. A part other than products and discounts lists the fingerprints of its items. */
+/**
+ * The sample as it was loaded. A part other than products and discounts lists the fingerprints of its items.
+ */
 type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
   readonly products?: [handle: string, version: number][]
   readonly discounts?: [code: string, revision: number][]
@@ -62,7 +67,10 @@ function listFirstCollections({ node: { collections } }: AppContext): Collection
     .flatMap(({ handle }) => collections.find(handle) ?? [])
 }
 
-/** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
+/**
+ * Returns the items that a part has now. Texts are single items, so that editing one does not hide the
+ * others.
+ */
 function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   const { node } = shop
   if (part === 'collections') return listFirstCollections(shop)
@@ -105,7 +113,10 @@ function listProducts({ node }: AppContext): [handle: string, version: number][]
   )
 }
 
-/** Returns whether an active product is not the sample's. It reads at most one more than the sample has. Await `preparingLists` first. */
+/**
+ * Returns whether an active product is not the sample's. It reads at most one more than the sample has. Await
+ * `preparingLists` first.
+ */
 export function hasOwnProduct({ node }: AppContext): boolean {
   const versions = new Map(node.settings.read(sampleSetting).value.products)
   return node.search
@@ -147,7 +158,10 @@ export type SampleSelection = {
   readonly settings?: readonly (typeof settingParts)[number][] | undefined
 }
 
-/** Records the selected items, as they are now, as the sample. Other parts keep their record. @throws like a setting's write */
+/**
+ * Records the selected items, as they are now, as the sample. Other parts keep their record.
+ * @throws like a setting's write
+ */
 export async function markSample(shop: AppContext, selection: SampleSelection): Promise<void> {
   const { catalog, discounts, settings } = shop.node
   const toFingerprints = (items: readonly unknown[]): string[] =>
@@ -175,7 +189,10 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
   await settings.update(sampleSetting, (record) => ({ ...record, ...marks }))
 }
 
-/** Makes the parts the merchant's own, as they are. @throws like a setting's write */
+/**
+ * Makes the parts the merchant's own, as they are.
+ * @throws like a setting's write
+ */
 export async function keepSample({ node }: AppContext, parts: readonly SamplePart[]): Promise<void> {
   await node.settings.update(sampleSetting, (record) =>
     Object.fromEntries(Object.entries(record).filter(([name]) => !parts.includes(name as SamplePart))),
@@ -256,8 +273,8 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
 }
 
 /**
- * Removes the unedited items of the parts. Each write has a precondition, so a concurrent edit survives. It is not atomic,
- * but a retry removes the rest. `by` is the name for the catalog's history.
+ * Removes the unedited items of the parts. Each write has a precondition, so a concurrent edit survives. It
+ * is not atomic, but a retry removes the rest. `by` is the name for the catalog's history.
  * @throws `no-primary`, `outcome-unknown`, `conflict`
  */
 export async function removeSample(
@@ -270,7 +287,8 @@ export async function removeSample(
     else if (part === 'discounts') await removeDiscounts(shop)
     else if (countSampleItems(shop, part) > 0) await removeContent(shop, part)
   }
-  // The merchant may enter an equal rate next, which is then their own. The seller's name may remain, and stays flagged.
+  // The merchant may enter an equal rate next, which is then their own. The seller's name may remain, and
+  // stays flagged.
   await keepSample(
     shop,
     parts.filter((part) => part !== 'seller'),

@@ -7,7 +7,9 @@ import { t } from '../../core/ui/i18n/admin.ts'
 import { createPolicy, policyLengthMax } from './policy.ts'
 import { type Snippet, snippetsSchema, type Snippets, snippetRecords } from './schemas.ts'
 
-/** The length limit of the HTML of all snippets, in characters. Every visitor downloads it with every page. */
+/**
+ * The length limit of the HTML of all snippets, in characters. Every visitor downloads it with every page.
+ */
 const totalLengthMax = 50_000
 
 /**
@@ -26,7 +28,10 @@ export function readSnippets({ node: { records } }: SharedContext): { value: Sni
   }
 }
 
-/** Validates snippets, including the rules between them. @throws `invalid-request` */
+/**
+ * Validates snippets, including the rules between them.
+ * @throws `invalid-request`
+ */
 export function checkSnippets(value: unknown, source: string): Snippets {
   const { snippets } = check(snippetsSchema, value, source)
   const errors = snippets.flatMap(({ name }, index) =>

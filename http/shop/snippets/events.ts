@@ -1,4 +1,6 @@
-/** The data for snippets, and GA4's e-commerce events. Amounts are decimal numbers. None of it is personal. */
+/**
+ * The data for snippets, and GA4's e-commerce events. Amounts are decimal numbers. None of it is personal.
+ */
 
 import { html } from 'hono/html'
 import type { CartItemView } from '../../../node/shop/carts/cart.ts'

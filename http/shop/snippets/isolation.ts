@@ -1,4 +1,6 @@
-/** Keeps the scripts of snippets, which run at the shop's origin, away from the admin and from secret links. */
+/**
+ * Keeps the scripts of snippets, which run at the shop's origin, away from the admin and from secret links.
+ */
 
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { Context } from 'hono'
@@ -59,14 +61,16 @@ async function refuse(shop: AppContext, context: Context): Promise<Response> {
     const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
     return problemPage(shop, context, toProblem(error))
   })
-  // When the service worker repeats a navigation, it looks like a script's request. The next one is a navigation again.
+  // When the service worker repeats a navigation, it looks like a script's request. The next one is a
+  // navigation again.
   if (context.req.method === 'GET') response.headers.set('Refresh', '1')
   return response
 }
 
 /**
- * Serves an admin page only to a navigation, whose result no script can read, or to a request with the token from such a page
- * (a synchronizer token). A client without Fetch Metadata is no browser in which snippets run.
+ * Serves an admin page only to a navigation, whose result no script can read, or to a request with the token
+ * from such a page (a synchronizer token). A client without Fetch Metadata is no browser in which snippets
+ * run.
  */
 async function guardAdmin(shop: AppContext, context: Context, respond: Page['respond']): Promise<Response> {
   const { req } = context
@@ -85,7 +89,9 @@ async function guardAdmin(shop: AppContext, context: Context, respond: Page['res
   return await refuse(shop, context)
 }
 
-/** Hides the URL of a private page from the next one, in `document.referrer` and in `navigation.entries()`. */
+/**
+ * Hides the URL of a private page from the next one, in `document.referrer` and in `navigation.entries()`.
+ */
 function hideUrl(shop: AppContext, response: Response): Response {
   const { headers } = response
   // A shared page has an ETag, and no secret.
@@ -94,7 +100,10 @@ function hideUrl(shop: AppContext, response: Response): Response {
   return response
 }
 
-/** Protects a page from snippets. It stays protected after the last one is deleted, which may still run in an open tab. */
+/**
+ * Protects a page from snippets. It stays protected after the last one is deleted, which may still run in an
+ * open tab.
+ */
 export function isolate({ path, permission, respond }: Page): Page['respond'] {
   const usesLogin = permission !== undefined || path === '/admin/logout'
   return (shop, context) => {

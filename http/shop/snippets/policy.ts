@@ -26,14 +26,18 @@ export function createPolicy(snippets: readonly Snippet[], frameAncestors: "'non
 export function createPageHeaders(snippets: readonly Snippet[]) {
   return {
     'Content-Security-Policy': createPolicy(snippets, "'none'"),
-    // All other pages have `same-origin`. A window with another value is out of reach, even at the same origin.
+    // All other pages have `same-origin`. A window with another value is out of reach, even at the same
+    // origin.
     'Cross-Origin-Opener-Policy': 'same-origin-allow-popups',
     // Widgets check which site embeds them.
     'Referrer-Policy': 'strict-origin-when-cross-origin',
   }
 }
 
-/** Returns the headers of the confirmation's frame. Without `allow-same-origin`, it can't read the page around it. */
+/**
+ * Returns the headers of the confirmation's frame. Without `allow-same-origin`, it can't read the page around
+ * it.
+ */
 export function createFrameHeaders(snippets: readonly Snippet[]) {
   const sandbox = 'sandbox allow-scripts allow-forms allow-popups allow-popups-to-escape-sandbox'
   return {

@@ -36,7 +36,9 @@ function listRunning(shop: SharedContext, placements: readonly Placement[]): Sni
   return placements.flatMap((wanted) => snippets.filter(({ placement }) => placement === wanted))
 }
 
-/** Returns what visitors are asked for: each purpose that needs consent, with the origins that get their data. */
+/**
+ * Returns what visitors are asked for: each purpose that needs consent, with the origins that get their data.
+ */
 export function listConsentPurposes(shop: SharedContext) {
   const byPurpose = Map.groupBy(listEnabled(shop).filter(needsBrowser), ({ purpose }) => purpose)
   return purposes.flatMap((name) => {
@@ -112,7 +114,10 @@ export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
   return withConsent(shop, { ...view, headers }, { ...snippetData, snippets: snippets.map(toRunnable) })
 }
 
-/** Adds the frame with the snippets to the confirmation of a purchase. The page itself keeps its strict policy. */
+/**
+ * Adds the frame with the snippets to the confirmation of a purchase. The page itself keeps its strict
+ * policy.
+ */
 export function withPurchase(shop: AppContext, view: View, order: OrderRecord, arrival: Arrival): View {
   if (!arrival.isNew || listRunning(shop, ['head', 'confirmation']).length === 0) return view
   const isAbandoned = !arrival.isBackFromPaying && findPaymentUrl(shop, order) !== null
@@ -146,7 +151,10 @@ export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop })
   return toHtmlRepresentation(page, createFrameHeaders(snippets))
 })
 
-/** Returns the footer's link that opens the banner again. From a page without it, the link leads to the home page. */
+/**
+ * Returns the footer's link that opens the banner again. From a page without it, the link leads to the home
+ * page.
+ */
 export function consentLink(shop: SharedContext): StorefrontParts {
   if (listConsentPurposes(shop).length === 0) return {}
   return { footerLinks: [{ label: shop.i18n.t('consent.change'), href: '/#consent' }] }

@@ -137,7 +137,10 @@ function readBase({ shop, context }: AdminRequest) {
   return { order: pathOrder(context), revision: parseRevision(shop, readIfMatch(context)) }
 }
 
-/** Returns the prices of a draft. @throws `conflict` if it would be refused */
+/**
+ * Returns the prices of a draft.
+ * @throws `conflict` if it would be refused
+ */
 async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
   const { lines, quote, shippingOptions, credited, balance, rejection } =
     await node.staffOrders.preview(draft)

@@ -27,7 +27,9 @@ export type Task =
   | { readonly kind: 'create'; readonly order: null }
   | { readonly kind: 'edit' | 'exchange'; readonly order: OrderRecord }
 
-/** A form as it was read. Invalid fields are left out of the draft, so that it can be priced while staff type. */
+/**
+ * A form as it was read. Invalid fields are left out of the draft, so that it can be priced while staff type.
+ */
 export type ReadForm = {
   readonly draft: Draft
   /** The number in the field names of each line of the draft. */
@@ -130,7 +132,10 @@ function readCustomer(shop: AppContext, typed: FormValues, email: string | undef
   }
 }
 
-/** Reads a submitted form. @throws `invalid-request` for a hidden field that is malformed */
+/**
+ * Reads a submitted form.
+ * @throws `invalid-request` for a hidden field that is malformed
+ */
 export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: FormValues): ReadForm {
   const inputs = createDraftInputs(shop)
   const errors: { [name: string]: string } = {}

@@ -25,7 +25,10 @@ function link(href: string, label: string): Html {
   return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
 }
 
-/** Returns the link that pays online, or else the page with the details of the transfer. Neither shows the recipient. */
+/**
+ * Returns the link that pays online, or else the page with the details of the transfer. Neither shows the
+ * recipient.
+ */
 function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
   const ways = isLinkable(order) ? listWaysToPay(shop, order) : []
   const online = ways.find(({ url }) => url !== null)?.url ?? null
@@ -51,7 +54,10 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   ])
 }
 
-/** Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are possible. */
+/**
+ * Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are
+ * possible.
+ */
 export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Html | '')[] {
   const href = orderHref(order.id)
   return [

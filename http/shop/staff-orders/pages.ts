@@ -30,7 +30,10 @@ const candidatesMax = 200
 
 type Failure = { readonly message: string; readonly status: number; readonly errors?: Errors }
 
-/** Returns the variants that fit a search best. Without one, an exchange offers those of the order's first product. */
+/**
+ * Returns the variants that fit a search best. Without one, an exchange offers those of the order's first
+ * product.
+ */
 async function findVariants(
   shop: AppContext,
   { kind, order }: Task,

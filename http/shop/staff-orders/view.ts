@@ -44,7 +44,10 @@ export type DraftPage = {
   readonly message: string | null
 }
 
-/** Returns the attributes with which an event inside an element renders the element `id` again. The latest event for `id` wins. */
+/**
+ * Returns the attributes with which an event inside an element renders the element `id` again. The latest
+ * event for `id` wins.
+ */
 function refreshes(id: string, trigger = 'input delay:200ms'): Html {
   return html`hx-post="" hx-trigger="${trigger}" hx-sync="#${id}:replace" hx-target="#${id}"
   hx-select="#${id}" hx-swap="outerMorph"`

@@ -5,10 +5,15 @@ import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 
-/** Names that people and API keys may not have, because order and catalog histories use them for other actors. */
+/**
+ * Names that people and API keys may not have, because order and catalog histories use them for other actors.
+ */
 const reservedNames = ['admin', 'system', 'user']
 
-/** Validates the name of a person or a new API key. @throws `invalid-request` */
+/**
+ * Validates the name of a person or a new API key.
+ * @throws `invalid-request`
+ */
 export function parseNewName(raw: string | undefined): string {
   const name = parseStaffName(raw)
   if (name === null)
@@ -17,14 +22,18 @@ export function parseNewName(raw: string | undefined): string {
   return name
 }
 
-/** Returns whether the person who created a key was removed or is no longer an owner. They may know its secret. */
+/**
+ * Returns whether the person who created a key was removed or is no longer an owner. They may know its
+ * secret.
+ */
 export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
   return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
 }
 
 /**
  * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey`, so a
- * retry returns the same secret. @throws like `ApiKeys.put`
+ * retry returns the same secret.
+ * @throws like `ApiKeys.put`
  */
 export async function putKey(
   { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },

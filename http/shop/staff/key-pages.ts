@@ -22,7 +22,9 @@ function keyHref({ name }: Pick<ApiKey, 'name'>): string {
   return `${path}/${encodeURIComponent(name)}`
 }
 
-/** Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before. */
+/**
+ * Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before.
+ */
 function lastValidDay(ends: string): string {
   return new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
 }

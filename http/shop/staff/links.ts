@@ -1,4 +1,7 @@
-/** The links with which staff choose a password. They are signed and never stored, and no event, preview or log has them. */
+/**
+ * The links with which staff choose a password. They are signed and never stored, and no event, preview or
+ * log has them.
+ */
 
 import { z } from 'zod'
 import type { Person } from '../../../node/shop/staff/person.ts'
@@ -12,7 +15,10 @@ import { renderText } from '../../core/ui/mail/text.ts'
 
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'
-/** The most reset e-mails that a node sends to one person in an hour. Each link lasts that long, so the limit locks nobody out. */
+/**
+ * The most reset e-mails that a node sends to one person in an hour. Each link lasts that long, so the limit
+ * locks nobody out.
+ */
 export const resetMailsPerHourMax = 3
 
 const claimsSchema = z.object({ id: z.string(), version: z.int(), expiresAt: z.string() })
@@ -25,7 +31,9 @@ function createUrl(shop: AppContext, base: string, { id, version }: Person, expi
   return `${base}${linkPath}?token=${shop.staffTokens.sign('link', { id, version, expiresAt })}`
 }
 
-/** Returns the person for whom a link is valid, or null. Choosing a password ends all of the person's links. */
+/**
+ * Returns the person for whom a link is valid, or null. Choosing a password ends all of the person's links.
+ */
 export async function findLinkedPerson(
   { staffTokens, people }: AppContext,
   token: string,

@@ -32,7 +32,10 @@ const path = '/admin/login'
 const secondFactorMs = 10 * minuteMs
 const ticketSchema = z.object({ id: z.string(), version: z.int(), atMs: z.number() })
 
-/** The cost of checking a password or a passkey. A flood of shoppers' requests does not use its time budget up. */
+/**
+ * The cost of checking a password or a passkey. A flood of shoppers' requests does not use its time budget
+ * up.
+ */
 export const credentialCost = { budget: 'system', ms: 1, counts: 'passwords' } as const
 
 /** Returns `next` if it is a page for staff, and otherwise `/admin`, to prevent an open redirect. */
@@ -51,7 +54,10 @@ export async function enter(
   return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
 }
 
-/** Starts the session of a person who has shown every factor. @throws `forbidden` until a restored list is reviewed */
+/**
+ * Starts the session of a person who has shown every factor.
+ * @throws `forbidden` until a restored list is reviewed
+ */
 async function admit(request: AppRequest, person: Person, next: string | undefined): Promise<Response> {
   const { people, auth } = request.shop
   if (people.needsReview() && person.role !== 'owner')
@@ -81,7 +87,10 @@ export async function continueLogin(
   return { ...narrowView(t('Confirm it’s you'), body), scripts: [passkeyScript] }
 }
 
-/** Returns the person who gave their password. @throws `unauthorized` */
+/**
+ * Returns the person who gave their password.
+ * @throws `unauthorized`
+ */
 async function readTicket(
   { shop: { staffTokens, people, node } }: AppRequest,
   ticket: string,

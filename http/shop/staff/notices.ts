@@ -5,7 +5,10 @@ import { linkTo, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { isOrphaned } from './actions.ts'
 
-/** Renders what an owner should do about staff: create the first owner, review a restored list, or replace keys. */
+/**
+ * Renders what an owner should do about staff: create the first owner, review a restored list, or replace
+ * keys.
+ */
 export function staffNotices({ shop, staff }: AdminVisit): Html[] {
   if (!hasPermission(staff, 'system')) return []
   const { people, apiKeys } = shop

@@ -20,7 +20,10 @@ export const challengePath = '/admin/login/challenge'
 
 const challengeLifetimeMs = 5 * minuteMs
 const passkeysMax = 5
-/** Enough for an RSA key of 4,096 bits, and for the credential ids of common authenticators. In base64url characters. */
+/**
+ * Enough for an RSA key of 4,096 bits, and for the credential ids of common authenticators. In base64url
+ * characters.
+ */
 const keyLengthMax = 800
 /** EdDSA, ES256 and RS256, as COSE numbers them. */
 const algorithms = [-8, -7, -257]
@@ -39,7 +42,10 @@ const assertionSchema = credentialSchema.extend({
   response: z.object({ clientDataJSON, authenticatorData: z.string(), signature: z.string() }),
 })
 
-/** Returns a challenge in base64url. It is signed, so any node can verify it, and a stranger's request stores nothing. */
+/**
+ * Returns a challenge in base64url. It is signed, so any node can verify it, and a stranger's request stores
+ * nothing.
+ */
 export function createChallenge({ staffTokens, node }: AppContext): string {
   const token = staffTokens.sign('challenge', { atMs: node.clusterTime.nowMs(), nonce: randomUUID() })
   return Buffer.from(token).toString('base64url')
@@ -55,7 +61,10 @@ function readChallenge({ staffTokens, node }: AppContext, clientData: string): n
   return claims.atMs
 }
 
-/** Returns the origins at which passkeys work: the public URL, unless it is an IP address or insecure, and localhost. */
+/**
+ * Returns the origins at which passkeys work: the public URL, unless it is an IP address or insecure, and
+ * localhost.
+ */
 function listOrigins({ shop, context }: AppRequest): URL[] {
   const [configured, requested] = [new URL(shop.shopUrl), new URL(context.req.url)]
   const isDomain = isIP(configured.hostname.replaceAll(/[[\]]/g, '')) === 0
@@ -77,7 +86,10 @@ function notAccepted(): SoukError {
   return new SoukError('unauthorized', t('the passkey was not accepted; try again'))
 }
 
-/** Runs a verification. The library throws plain errors for any invalid input. @throws `unauthorized` */
+/**
+ * Runs a verification. The library throws plain errors for any invalid input.
+ * @throws `unauthorized`
+ */
 async function verifying<Result>(
   { logger }: AppContext,
   verify: () => Promise<Result | null>,
@@ -139,8 +151,8 @@ function findHolder({ people }: AppContext, id: string): Person | undefined {
 }
 
 /**
- * Returns the person whose passkey has signed a challenge, and uses the challenge up through the log. `known` is the person who
- * has given their password. Without one, the device must have verified its user.
+ * Returns the person whose passkey has signed a challenge, and uses the challenge up through the log. `known`
+ * is the person who has given their password. Without one, the device must have verified its user.
  * @throws `unauthorized`, and the errors of a log proposal
  */
 export async function verifyPasskey(
@@ -169,7 +181,8 @@ export async function verifyPasskey(
   })
   return await shop.people.changeOwn(person, ({ passkeys, challengeAtMs }) => {
     if (atMs <= challengeAtMs) throw notAccepted()
-    // Writing a setting's current value succeeds, so without `loginId` two nodes could both accept one response.
+    // Writing a setting's current value succeeds, so without `loginId` two nodes could both accept one
+    // response.
     const used = { challengeAtMs: atMs, loginId: randomUUID() }
     return { ...used, passkeys: passkeys.map((one) => (one.id === id ? { ...one, counter } : one)) }
   })
@@ -198,7 +211,10 @@ export function toRequestOptions(known: Person | null): object {
   }
 }
 
-/** Renders a form that asks the browser for a passkey, and submits it as `credential`. It says so where passkeys can't work. */
+/**
+ * Renders a form that asks the browser for a passkey, and submits it as `credential`. It says so where
+ * passkeys can't work.
+ */
 export function passkeyForm(request: AppRequest, action: string, options: object, content: Content): Html {
   const origins = listOrigins(request).map(({ origin }) => origin)
   const [origin] = origins

@@ -31,7 +31,10 @@ import { enter } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
 
-/** How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is usually older. */
+/**
+ * How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is
+ * usually older.
+ */
 export const recentLoginMs = 15 * minuteMs
 
 type OwnVisit = AdminVisit & { readonly person: Person; readonly loggedInAtMs: number }
@@ -127,7 +130,10 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
   return { ...settingsView(t('Profile'), body), scripts: [passkeyScript] }
 }
 
-/** Defines one of the page's forms. `run` returns the changed person, with whom this browser's session continues. */
+/**
+ * Defines one of the page's forms. `run` returns the changed person, with whom this browser's session
+ * continues.
+ */
 function action<Name extends keyof AllInputs>(
   name: string,
   names: readonly Name[],

@@ -58,7 +58,10 @@ export function listVariants({ handle, title, status, variants }: Product): Stoc
   )
 }
 
-/** Returns the items with their current stock. @throws `no-primary` */
+/**
+ * Returns the items with their current stock.
+ * @throws `no-primary`
+ */
 export async function readLevels({ node }: AppContext, items: readonly StockItem[]): Promise<StockItem[]> {
   const levels = await node.stock.getLevels(items.map(({ variant }) => variant))
   return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
@@ -105,7 +108,10 @@ async function listNamed(
   }
 }
 
-/** Pages through a product list. A cursor is the number of variants to skip in a product, and the list's cursor before it. */
+/**
+ * Pages through a product list. A cursor is the number of variants to skip in a product, and the list's
+ * cursor before it.
+ */
 async function listByProduct(
   shop: AppContext,
   { q = '', state, cursor, limit }: StockQuery,
@@ -136,8 +142,8 @@ async function listByProduct(
 }
 
 /**
- * Returns a page of variants with their stock, in the order of the product list. Tracked variants alone are in the order of
- * their ids.
+ * Returns a page of variants with their stock, in the order of the product list. Tracked variants alone are
+ * in the order of their ids.
  * @throws `invalid-request`, `no-primary`
  */
 export async function listStock(shop: AppContext, query: StockQuery): Promise<StockPage> {
@@ -150,7 +156,10 @@ export async function listStock(shop: AppContext, query: StockQuery): Promise<St
   return await listTracked(shop, state, query)
 }
 
-/** Returns the current quantity of each variant whose precondition failed in a stock update. Rethrows any other error. */
+/**
+ * Returns the current quantity of each variant whose precondition failed in a stock update. Rethrows any
+ * other error.
+ */
 export function readConflicts(error: unknown): Map<VariantId, number | null> {
   if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
   return new Map((error.data['conflicts'] as StockConflict[]).map((one) => [one.variant, one.quantity]))

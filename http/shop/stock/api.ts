@@ -110,7 +110,10 @@ function fieldError(code: 'not-found' | 'conflict', path: string, message: Messa
   return new SoukError(code, message, { ...data, errors: [{ path, message }] })
 }
 
-/** Returns the only variant with a SKU. Archived products count only if no other has it. @throws `not-found`, `conflict` */
+/**
+ * Returns the only variant with a SKU. Archived products count only if no other has it.
+ * @throws `not-found`, `conflict`
+ */
 export function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
   const all = node.catalog.variantsBySku(sku, candidatesMax)
   const inUse = all.filter(({ status }) => status !== 'archived')

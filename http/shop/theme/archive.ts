@@ -1,4 +1,7 @@
-/** Exports and imports a theme as a ZIP archive. It has the files of a `--theme` directory, and the images that they name. */
+/**
+ * Exports and imports a theme as a ZIP archive. It has the files of a `--theme` directory, and the images
+ * that they name.
+ */
 
 import { buffer } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
@@ -59,7 +62,10 @@ export function exportTheme(visit: AdminVisit): Response {
   return visit.shop.responses.download(visit.context, 'theme.zip', streamZip(listEntries(visit)), headers)
 }
 
-/** Returns the files of an archive, without those that file managers add. @throws `invalid-request`, `too-large` */
+/**
+ * Returns the files of an archive, without those that file managers add.
+ * @throws `invalid-request`, `too-large`
+ */
 async function unzip(bytes: Buffer): Promise<ThemeFiles> {
   const { fromBufferPromise } = await import('yauzl')
   const files: [path: string, bytes: Buffer][] = []
@@ -121,8 +127,9 @@ async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFie
 type ImportOptions = { readonly dryRun?: boolean | undefined; readonly snippets?: boolean | undefined }
 
 /**
- * Puts the theme of an archive into the draft. A field or a text that the archive lacks stays as it is. Returns the fields that change, and
- * what is left out or won't be shown. @throws `invalid-request`, `too-large`, and like `editDraft`
+ * Puts the theme of an archive into the draft. A field or a text that the archive lacks stays as it is.
+ * Returns the fields that change, and what is left out or won't be shown.
+ * @throws `invalid-request`, `too-large`, and like `editDraft`
  */
 export async function importTheme(
   visit: AdminVisit,

@@ -38,7 +38,8 @@ export function pickFields<Name extends ThemeField>(theme: Theme, names: readonl
 export const withRevision = <Value extends object>(value: Value) => ({ value, revision: getRevision(value) })
 
 /**
- * Adds to the draft what `change` returns for the current draft theme. It may be called again after a conflict.
+ * Adds to the draft what `change` returns for the current draft theme. It may be called again after a
+ * conflict.
  * @throws `forbidden`, `invalid-request`, the errors of `change`, and those of a setting's write
  */
 export async function editDraft(
@@ -49,7 +50,10 @@ export async function editDraft(
   await shop.node.themes.editDraft(toEditor(staff), change)
 }
 
-/** Like `editDraft`, for the fields of a form. @throws also `precondition-failed` if they had another `revision` */
+/**
+ * Like `editDraft`, for the fields of a form.
+ * @throws also `precondition-failed` if they had another `revision`
+ */
 export async function replaceInDraft<Name extends ThemeField>(
   { shop, staff, revision }: { shop: AppContext; staff: Staff; revision: number },
   names: readonly Name[],
@@ -61,12 +65,18 @@ export async function replaceInDraft<Name extends ThemeField>(
   })
 }
 
-/** Shows shoppers the changes that `staff` may make. @throws like `ThemeService.publishDraft` */
+/**
+ * Shows shoppers the changes that `staff` may make.
+ * @throws like `ThemeService.publishDraft`
+ */
 export async function publishDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
   await shop.node.themes.publishDraft(toEditor(staff), revision)
 }
 
-/** Drops the changes that `staff` may make. @throws like `ThemeService.discardDraft` */
+/**
+ * Drops the changes that `staff` may make.
+ * @throws like `ThemeService.discardDraft`
+ */
 export async function discardDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
   await shop.node.themes.discardDraft(toEditor(staff), revision)
 }

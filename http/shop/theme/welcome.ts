@@ -67,7 +67,10 @@ function withWelcome(
   return [hero, ...showCollections(collections), ...kept]
 }
 
-/** Publishes what `change` makes of the welcome, and returns it. @throws `invalid-request`, and like a setting's write */
+/**
+ * Publishes what `change` makes of the welcome, and returns it.
+ * @throws `invalid-request`, and like a setting's write
+ */
 export async function updateWelcome(
   shop: AppContext,
   change: (current: Welcome) => Welcome,

@@ -38,7 +38,10 @@ export const webhookBody = requestObject('NewWebhook', {
   deliveries: readOnlyField,
 })
 
-/** Returns the webhook name in the request path. @throws `not-found` if it is not a valid name */
+/**
+ * Returns the webhook name in the request path.
+ * @throws `not-found` if it is not a valid name
+ */
 export function webhookName(context: Context): string {
   return pathId(context, 'name', (raw) => z.string().regex(webhookNamePattern).parse(raw), 'webhook')
 }
@@ -48,7 +51,10 @@ export function unknownWebhook(): SoukError {
   return new SoukError('not-found', 'there is no such webhook')
 }
 
-/** Returns a webhook with its recent deliveries. @throws `not-found` */
+/**
+ * Returns a webhook with its recent deliveries.
+ * @throws `not-found`
+ */
 export async function requireWebhook(shop: AppContext, name: string) {
   const found = await shop.node.webhooks.find(name)
   if (found === null) throw unknownWebhook()

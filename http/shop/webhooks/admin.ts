@@ -40,7 +40,8 @@ type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
 function eventLabel(type: EventType): string {
   const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
-  // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all events".
+  // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all
+  // events".
   return type === 'account.password-forgotten'
     ? t('{event}, including the reset link', { event: label })
     : label
@@ -64,7 +65,10 @@ function eventsHtml(form: FormState, name: string): Html {
 /** How long a webhook must keep failing to count as a problem. Short outages of its receiver are normal. */
 const failingMaxMs = 3_600_000
 
-/** Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an hour. */
+/**
+ * Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an
+ * hour.
+ */
 function isFailing({ disabled, state }: WebhookView, nowMs: number): boolean {
   if (disabled !== null) return disabled.why !== null
   const since = state?.failingSince ?? null
@@ -118,8 +122,8 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
 }
 
 /**
- * Renders the button that redelivers an event and all later events. Resending a single event would deliver a purchase's
- * events out of sequence.
+ * Renders the button that redelivers an event and all later events. Resending a single event would deliver a
+ * purchase's events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
   return buttonForm(

@@ -14,14 +14,19 @@ import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schem
 /** The acknowledgment of a withdrawal. */
 export type Receipt = { readonly id: string; readonly receivedAt: string; readonly statement: Statement }
 
-/** How people name an order in a longer text, the surest way first. A bare number there may be a date or a size. */
+/**
+ * How people name an order in a longer text, the surest way first. A bare number there may be a date or a
+ * size.
+ */
 const numberPatterns = [
   /\bs ?- ?(\d+)/i,
   /(?:\bs ?(?=\d{6})|#)(\d+)/i,
   /(?:\bno|nr|number|nummer|order|bestellung)[.: ]*(\d+)(?=$|[\s,;)])/i,
 ]
 
-/** Returns the order number in a text such as `123`, `Order no. 123` or `Order S-000123 of May 3`, or null. */
+/**
+ * Returns the order number in a text such as `123`, `Order no. 123` or `Order S-000123 of May 3`, or null.
+ */
 export function findOrderNumber(typed: string): string | null {
   const text = toPlainText(typed)
   const digits = numberPatterns.map((pattern) => pattern.exec(text)?.[1]).find(Boolean)
@@ -59,7 +64,10 @@ async function requireOrderId({ node }: AppContext, typed: string): Promise<Orde
   return order.id
 }
 
-/** Changes a withdrawal. @throws `invalid-request` for an unknown order, and what `WithdrawalService.update` throws */
+/**
+ * Changes a withdrawal.
+ * @throws `invalid-request` for an unknown order, and what `WithdrawalService.update` throws
+ */
 export async function changeWithdrawal(
   shop: AppContext,
   id: string,

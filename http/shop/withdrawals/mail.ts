@@ -14,7 +14,8 @@ function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: State
 function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
-  // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed text.
+  // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed
+  // text.
   const statement = isFull
     ? typed
     : {

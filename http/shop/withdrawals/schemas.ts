@@ -83,7 +83,10 @@ export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
   orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
 })
 
-/** Returns the withdrawal id in the path. @throws `not-found` if it is malformed */
+/**
+ * Returns the withdrawal id in the path.
+ * @throws `not-found` if it is malformed
+ */
 export function pathWithdrawal(context: Context): string {
   return pathId(context, 'id', (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
 }

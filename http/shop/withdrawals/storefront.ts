@@ -155,7 +155,9 @@ const form = shopperForm({
   },
 })
 
-/** Returns the form's initial values. Only the visitor's own account and orders fill in a name and an address. */
+/**
+ * Returns the form's initial values. Only the visitor's own account and orders fill in a name and an address.
+ */
 async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
   const number = findOrderNumber(context.req.query('order')?.slice(0, statementLengthsMax.order) ?? '')
   if (shopper === null) return { order: number ?? '' }
@@ -201,7 +203,9 @@ export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts
   return { footer: link }
 }
 
-/** Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it. */
+/**
+ * Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it.
+ */
 export function listWithdrawalLinks({ node, i18n }: AppContext): MailLink[] {
   return node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []
 }

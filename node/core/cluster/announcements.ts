@@ -6,9 +6,14 @@ import { isFarAhead } from '../raft/types.ts'
 import type { Dependencies } from './dependencies.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
 
-/** How often the primary gossips its term, voters and data versions, so that a lost message is soon replaced. */
+/**
+ * How often the primary gossips its term, voters and data versions, so that a lost message is soon replaced.
+ */
 const announceIntervalMs = 1_000
-/** The delay between a change and the primary's announcement of it, so that a burst of changes is announced once. */
+/**
+ * The delay between a change and the primary's announcement of it, so that a burst of changes is announced
+ * once.
+ */
 const announceSoonDelayMs = 30
 /** A node forgets who the primary is when the primary's last announcement is older than this. */
 const hintTtlMs = 4_000
@@ -20,8 +25,8 @@ type ReceivedAnnouncement = Announcement & { readonly receivedAtMs: number }
 type AnnouncerOptions = Dependencies<'clusterTime' | 'fields' | 'members' | 'raftDriver' | 'rpc' | 'shop'>
 
 /**
- * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A term learned by
- * gossip is never persisted.
+ * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A
+ * term learned by gossip is never persisted.
  */
 export class Announcer {
   /** Emitted when an announcement from another member is accepted. */
@@ -52,7 +57,9 @@ export class Announcer {
     return hint
   }
 
-  /** Returns the newest announcement, however old. Its voter list stays valid until a newer one replaces it. */
+  /**
+   * Returns the newest announcement, however old. Its voter list stays valid until a newer one replaces it.
+   */
   lastReceived(): ReceivedAnnouncement | null {
     return this.#hint
   }
@@ -63,8 +70,8 @@ export class Announcer {
   }
 
   /**
-   * Schedules an announcement. Whether this node is primary is checked only when the timer fires, because a newly elected
-   * primary does not have its lease yet.
+   * Schedules an announcement. Whether this node is primary is checked only when the timer fires, because a
+   * newly elected primary does not have its lease yet.
    */
   announceSoon(): void {
     if (this.#isDue) return

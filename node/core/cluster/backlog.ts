@@ -8,8 +8,9 @@ export type DataKind = {
   /** The name in messages to operators. */
   readonly label: string
   /**
-   * How the data survives a member's removal. `log`: a majority of voters has it, and the member's vote is replaced first.
-   * `pull`: other members fetch it before the removal. `push`: the member sends it to the new owners after the removal.
+   * How the data survives a member's removal. `log`: a majority of voters has it, and the member's vote is
+   * replaced first. `pull`: other members fetch it before the removal. `push`: the member sends it to the new
+   * owners after the removal.
    */
   readonly handOff: 'log' | 'pull' | 'push'
 }
@@ -22,11 +23,14 @@ const backlogSchema = z.object({
   pending: count,
   /** How many items there are in all, if the member knows. */
   total: count.optional(),
-  /** Items that no reachable member has. They don't count as `pending`, because waiting will not bring them. */
+  /**
+   * Items that no reachable member has. They don't count as `pending`, because waiting will not bring them.
+   */
   unavailable: count.optional(),
   /**
-   * True until the member has compared its data with its peers, and while it lacks any item that it must fetch itself
-   * (`handOff: 'pull'`). For other data, recent writes are ignored, because some are always pending under load.
+   * True until the member has compared its data with its peers, and while it lacks any item that it must
+   * fetch itself (`handOff: 'pull'`). For other data, recent writes are ignored, because some are always
+   * pending under load.
    */
   isBehind: z.boolean(),
 })
@@ -44,7 +48,8 @@ export type BacklogReport = {
 }
 
 function formatBacklog({ label, handOff, pending, total }: Backlog & DataKind): string {
-  // Show no count for data that is replicated through the log: a number of entries means nothing to an operator.
+  // Show no count for data that is replicated through the log: a number of entries means nothing to an
+  // operator.
   if (handOff === 'log') return label
   if (pending === 0) return `comparing ${label}`
   return `${label}: ${pending}${total === undefined ? '' : ` of ${total}`} left`
@@ -72,7 +77,10 @@ export function findPulling(reports: readonly BacklogReport[]): BacklogReport[] 
   )
 }
 
-/** Counts, by label, the items that none of these members can get. Takes the minimum, because one member may be cut off. */
+/**
+ * Counts, by label, the items that none of these members can get. Takes the minimum, because one member may
+ * be cut off.
+ */
 export function countUnavailable(reports: readonly BacklogReport[]): Map<string, number> {
   const labels = new Set(reports.flatMap(({ backlogs }) => backlogs?.map(({ label }) => label) ?? []))
   const countAt = ({ backlogs }: BacklogReport, label: string): number =>
@@ -83,7 +91,10 @@ export function countUnavailable(reports: readonly BacklogReport[]): Map<string,
   return new Map(counts.filter(([, count]) => count > 0))
 }
 
-/** Returns text such as `files: 3` for the items that none of these members can get, or null if there are none. */
+/**
+ * Returns text such as `files: 3` for the items that none of these members can get, or null if there are
+ * none.
+ */
 export function formatUnavailable(reports: readonly BacklogReport[]): string | null {
   const parts = [...countUnavailable(reports)].map(([label, count]) => `${label}: ${count}`)
   return parts.length === 0 ? null : parts.join('; ')

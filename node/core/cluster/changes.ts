@@ -1,6 +1,6 @@
 /**
- * Change streams: how state that voters derive from the log reaches the other members. The primary announces the log index
- * of the newest change, and each member pulls the pages after its own watermark.
+ * Change streams: how state that voters derive from the log reaches the other members. The primary announces
+ * the log index of the newest change, and each member pulls the pages after its own watermark.
  */
 
 import { z } from 'zod'
@@ -25,7 +25,9 @@ type Names = {
   readonly label: string
   /** The announcement field that carries the log index of the newest change. */
   readonly field: string
-  /** Spares the primary: the changes wait for the periodic announcement, and are pulled from the followers. */
+  /**
+   * Spares the primary: the changes wait for the periodic announcement, and are pulled from the followers.
+   */
   readonly isFrequent?: true
 }
 
@@ -39,7 +41,10 @@ export type Changes<
   readonly announcement: Fields<Record<string, LogIndex | undefined>>
 }
 
-/** Defines a change stream with its own page format. Its `field` is optional: during an upgrade, the primary may not know it. */
+/**
+ * Defines a change stream with its own page format. Its `field` is optional: during an upgrade, the primary
+ * may not know it.
+ */
 export function changes<Request extends PageRequest, Page extends ChangePage>(
   definition: Names & { readonly rpc: Rpc<Request, Page> },
 ): Changes<Request, Page> {
@@ -47,8 +52,8 @@ export function changes<Request extends PageRequest, Page extends ChangePage>(
 }
 
 /**
- * Defines the change stream of a table that every node stores. `rpc` names the RPC that fetches a page. `pageSize` rows
- * must fit in one network frame.
+ * Defines the change stream of a table that every node stores. `rpc` names the RPC that fetches a page.
+ * `pageSize` rows must fit in one network frame.
  */
 export function tableChanges<R extends Row>(
   definition: Names & { readonly rpc: string; readonly row: z.ZodType<R>; readonly pageSize: number },
@@ -62,8 +67,8 @@ export function tableChanges<R extends Row>(
 type TableChanges<R> = Changes<PageRequest, ChangePage & { items: R[] }> & { readonly pageSize: number }
 
 /**
- * A table of `shop.db` that is copied to non-voters. A deletion must leave a tombstone row, and one log entry may change at
- * most `pageSize` rows.
+ * A table of `shop.db` that is copied to non-voters. A deletion must leave a tombstone row, and one log entry
+ * may change at most `pageSize` rows.
  */
 type ReplicatedTable<R> = {
   /** Returns the highest revision, or 0. */
@@ -99,8 +104,8 @@ export class ChangeStreams {
   }
 
   /**
-   * Processes the changes that are in the local `shop.db` but were not handled before a crash or restore. Normally the
-   * primary's announcement triggers this work, but the primary itself receives no announcements.
+   * Processes the changes that are in the local `shop.db` but were not handled before a crash or restore.
+   * Normally the primary's announcement triggers this work, but the primary itself receives no announcements.
    */
   start(): void {
     for (const catchUp of this.#catchUps) catchUp()
@@ -137,13 +142,19 @@ export class ChangeStreams {
     return puller
   }
 
-  /** Returns whether this node must announce a change at once. Only non-voters need that: voters get it from the log. */
+  /**
+   * Returns whether this node must announce a change at once. Only non-voters need that: voters get it from
+   * the log.
+   */
   #needsAnnouncement(): boolean {
     const { role, config } = this.#options.raftDriver.raft
     return role === 'primary' && this.#options.members.list().some(({ id }) => !config.voters.includes(id))
   }
 
-  /** Copies a table from the voters to all other members. Calls `onChange` whenever this node's rows have changed. */
+  /**
+   * Copies a table from the voters to all other members. Calls `onChange` whenever this node's rows have
+   * changed.
+   */
   replicate<R extends Row>(
     stream: TableChanges<R>,
     table: NoInfer<ReplicatedTable<R>>,
@@ -162,7 +173,8 @@ export class ChangeStreams {
       since: ({ afterIndex }) => readTablePage(table, afterIndex, stream.pageSize),
       store: async ({ items }) => {
         await shop.pendingRestart()
-        // Skip the page if this node became a voter while fetching it, because it now gets the rows from the log.
+        // Skip the page if this node became a voter while fetching it, because it now gets the rows from the
+        // log.
         if (appliesLog()) return
         // No fsync is needed: the rows are durable on the voters.
         shop.transaction(() => items.forEach((row) => table.put(row)), { isFlushed: false })
@@ -172,7 +184,10 @@ export class ChangeStreams {
   }
 }
 
-/** Reads a page of rows. The rows of one log entry are never split, because the next page starts after that entry. */
+/**
+ * Reads a page of rows. The rows of one log entry are never split, because the next page starts after that
+ * entry.
+ */
 export function readTablePage<R extends Row>(
   table: Omit<ReplicatedTable<R>, 'put'>,
   afterIndex: LogIndex,

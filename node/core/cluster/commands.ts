@@ -15,7 +15,9 @@ export const membersChanged = effect()
 
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
-/** Restarts the wait before an upgrade is finalized. Call it when a member's release appears or disappears. */
+/**
+ * Restarts the wait before an upgrade is finalized. Call it when a member's release appears or disappears.
+ */
 export function noteReleaseChange(tables: ClusterRows): void {
   const clusterLevel = tables.clusterLevel()
   if (clusterLevel !== null) tables.setClusterLevel({ ...clusterLevel, upgradedAtMs: tables.clusterTimeMs() })
@@ -51,7 +53,10 @@ export const createCluster = command('cluster.create', {
   },
 })
 
-/** Returns why a new node may not take this member's name, or null if an operator marked the member replaceable. */
+/**
+ * Returns why a new node may not take this member's name, or null if an operator marked the member
+ * replaceable.
+ */
 export function findNameConflict({ node, replaceable }: MemberRecord): string | null {
   if (replaceable === true) return null
   return (
@@ -62,8 +67,9 @@ export function findNameConflict({ node, replaceable }: MemberRecord): string | 
 }
 
 /**
- * Adds a member or updates its addresses. A wiped node rejoins under its old name with a new id. If an operator marked the
- * old member replaceable, the node takes over its capacity and right to vote, and the old id is banned.
+ * Adds a member or updates its addresses. A wiped node rejoins under its old name with a new id. If an
+ * operator marked the old member replaceable, the node takes over its capacity and right to vote, and the old
+ * id is banned.
  */
 function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex): MemberOutcome {
   if (tables.members.version() === 0) return failed('conflict', 'the cluster does not exist yet')
@@ -94,14 +100,19 @@ function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex)
   return saveMember(tables, member, index)
 }
 
-/** Adds a member, or updates one whose flags have changed. The `draining` flag survives the member's restart. */
+/**
+ * Adds a member, or updates one whose flags have changed. The `draining` flag survives the member's restart.
+ */
 export const declareMember = command('member.declare', {
   level: 1,
   body: z.object({ member: memberJoinSchema }),
   apply: (tables: ClusterRows, { member }, { index }) => applyMemberJoin(tables, member, index),
 })
 
-/** Returns whether no member other than `id` may be a voter. Without one, the cluster could never elect a primary. */
+/**
+ * Returns whether no member other than `id` may be a voter. Without one, the cluster could never elect a
+ * primary.
+ */
 function isLastEligible(members: readonly MemberRecord[], id: MemberId): boolean {
   return members.every((member) => !member.eligible || member.id === id)
 }
@@ -152,8 +163,8 @@ export const updateMember = command('member.update', {
 })
 
 /**
- * Makes a member ineligible to vote, and requires confirmation if only one eligible member would remain. The check runs in
- * the state machine because only the log serializes concurrent requests.
+ * Makes a member ineligible to vote, and requires confirmation if only one eligible member would remain. The
+ * check runs in the state machine because only the log serializes concurrent requests.
  */
 export const retireMember = command('member.retire', {
   level: 1,
@@ -218,8 +229,9 @@ export const removeMember = command('member.remove', {
 })
 
 /**
- * Raises the cluster's feature level to `level`, the level of every member's release. The entries after it follow
- * the new rules, and no member can go back. An automatic proposal names the `upgradedAtMs` that it has waited for.
+ * Raises the cluster's feature level to `level`, the level of every member's release. The entries after it
+ * follow the new rules, and no member can go back. An automatic proposal names the `upgradedAtMs` that it has
+ * waited for.
  */
 export const finalizeUpgrade = command('upgrade.finalize', {
   level: 1,

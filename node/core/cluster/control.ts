@@ -12,13 +12,23 @@ import { waitUntilDispensable } from './removal-guard.ts'
 
 /** The timeout for transferring the primary role to another voter, which normally takes a few round trips. */
 const transferTimeoutMs = 4_000
-/** How long a primary transfer waits for this node to learn of the new primary, which normally takes about 10 ms. */
+/**
+ * How long a primary transfer waits for this node to learn of the new primary, which normally takes about 10
+ * ms.
+ */
 const successorKnownMs = 1_000
-/** How often an operator action checks whether it has taken effect. Such actions are rare, so polling is enough. */
+/**
+ * How often an operator action checks whether it has taken effect. Such actions are rare, so polling is
+ * enough.
+ */
 const pollIntervalMs = 10
-/** How long the removal of a voter waits for another member to take over its vote, before the removal fails. */
+/**
+ * How long the removal of a voter waits for another member to take over its vote, before the removal fails.
+ */
 const retirementTimeoutMs = 10_000
-/** How long replacing a member waits for it to be declared dead. If it is still alive then, the request fails. */
+/**
+ * How long replacing a member waits for it to be declared dead. If it is still alive then, the request fails.
+ */
 const failureDetectionMs = 4_000
 /** The timeout of the RPC that sets a member's log level. Short, because its handler does no I/O. */
 const logLevelTimeoutMs = 2_000
@@ -38,12 +48,17 @@ type ClusterControlOptions = Dependencies<
   | 'rpc'
 >
 
-/** Carries out operator actions: transfer the primary role, update or remove a member, and set a member's log level. */
+/**
+ * Carries out operator actions: transfer the primary role, update or remove a member, and set a member's log
+ * level.
+ */
 export class ClusterControlService {
   readonly #options: ClusterControlOptions
   /** Emitted when an operator sets this node's log level. */
   readonly logLevelRequested = new Emitter<[level: LogLevel]>()
-  /** Returns advice for the operator if the quorum is lost, otherwise null. A module replaces this default. */
+  /**
+   * Returns advice for the operator if the quorum is lost, otherwise null. A module replaces this default.
+   */
   explainLostQuorum = (): string | null => null
 
   constructor(options: ClusterControlOptions) {
@@ -72,7 +87,8 @@ export class ClusterControlService {
       throw new SoukError('conflict', `${to} is not a voter`)
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs
     const response = await this.#requestTransfer(target, deadlineMs)
-    // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds it.
+    // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds
+    // it.
     await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
     const node = members.get(response.primary)?.node
     if (node === undefined) throw new SoukError('internal', 'the new primary is not in the member list')
@@ -114,8 +130,8 @@ export class ClusterControlService {
   /**
    * Updates a member. `confirmed` allows leaving a single replica of the log.
    * `acceptsDataLoss` allows replacing a dead member that may hold the only copy of some data.
-   * @throws `needs-confirmation` if a needed flag is missing; `conflict` with `awaitedBy` while other members still copy
-   * its data.
+   * @throws `needs-confirmation` if a needed flag is missing; `conflict` with `awaitedBy` while other members
+   * still copy its data.
    */
   async patchMember(
     node: NodeName,
@@ -150,7 +166,10 @@ export class ClusterControlService {
     }
   }
 
-  /** Moves the calendar to the members' wall clocks, however far. Returns its time in Unix milliseconds. @throws `no-primary` */
+  /**
+   * Moves the calendar to the members' wall clocks, however far. Returns its time in Unix milliseconds.
+   * @throws `no-primary`
+   */
   async confirmClocks(): Promise<number> {
     const { primaryTracker, rpc } = this.#options
     const primary = primaryTracker.primary()
@@ -158,7 +177,9 @@ export class ClusterControlService {
     return (await rpc.request(primary.id, confirmClocksRpc, {}, { timeoutMs: transferTimeoutMs })).calendarMs
   }
 
-  /** Waits for the failure detector to declare the member dead, because only a dead member may be replaced. */
+  /**
+   * Waits for the failure detector to declare the member dead, because only a dead member may be replaced.
+   */
   async #waitUntilDead(id: MemberId, node: NodeName): Promise<void> {
     const { clock, failureDetector } = this.#options
     const deadlineMs = clock.monotonicMs() + failureDetectionMs
@@ -169,14 +190,17 @@ export class ClusterControlService {
     }
   }
 
-  /** Removes a member permanently, once it is no longer a voter. Flags and errors are as for `patchMember`. */
+  /**
+   * Removes a member permanently, once it is no longer a voter. Flags and errors are as for `patchMember`.
+   */
   async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
     const id = this.#memberId(node)
     const { admission, members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     await this.#propose(retireMember, { id, confirmed })
     await this.#waitUntilReplaced(id)
-    // Check again for data that only this member has: it kept accepting uploads while it was replaced as a voter.
+    // Check again for data that only this member has: it kept accepting uploads while it was replaced as a
+    // voter.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
     await this.#propose(removeMember, { id }, { waitLocal: true })
@@ -192,8 +216,8 @@ export class ClusterControlService {
   }
 
   /**
-   * Runs `work`. If it fails with `no-primary` because the quorum is lost, the error gets advice for the operator and no
-   * retry delay, since retrying is futile.
+   * Runs `work`. If it fails with `no-primary` because the quorum is lost, the error gets advice for the
+   * operator and no retry delay, since retrying is futile.
    */
   async #withRemedy<T>(work: () => Promise<T>): Promise<T> {
     try {
@@ -205,8 +229,8 @@ export class ClusterControlService {
   }
 
   /**
-   * Waits until the member is no longer a voter. A voter must not be removed earlier, because peers reject a removed
-   * member's Raft messages, and the operator may wipe its disk at once.
+   * Waits until the member is no longer a voter. A voter must not be removed earlier, because peers reject a
+   * removed member's Raft messages, and the operator may wipe its disk at once.
    * @throws `conflict` with `awaitedBy` while a live member can still take its vote; otherwise `no-primary`.
    */
   async #waitUntilReplaced(id: MemberId): Promise<void> {

@@ -42,7 +42,7 @@ type Services = {
 }
 
 /**
- * The environment (clock, logger and so on) plus the named services. Naming them lets the compiler check that `wireCore`
- * creates each service before those that use it.
+ * The environment (clock, logger and so on) plus the named services. Naming them lets the compiler check that
+ * `wireCore` creates each service before those that use it.
  */
 export type Dependencies<Name extends keyof Services> = Environment & Pick<Services, Name>

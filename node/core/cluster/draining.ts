@@ -2,7 +2,9 @@ import type { MemberId } from '../../util/ids.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import type { Dependencies } from './dependencies.ts'
 
-/** Why a member drains (gives its users and the primary role to other members) without an operator's request. */
+/**
+ * Why a member drains (gives its users and the primary role to other members) without an operator's request.
+ */
 export type DrainReason =
   | 'starting'
   | 'stopping'
@@ -12,7 +14,10 @@ export type DrainReason =
   | 'behind'
   | 'no-route'
 
-/** The log message for each reason why a node gives up its users. The Raft driver supplies the one for `halted`. */
+/**
+ * The log message for each reason why a node gives up its users. The Raft driver supplies the one for
+ * `halted`.
+ */
 const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string } = {
   stopping: 'it is being stopped',
   starting: 'it is starting',
@@ -24,8 +29,8 @@ const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string
 /** How often a full disk is probed for free space. */
 const retryDelayMs = 5_000
 /**
- * The free space that a node with a full disk needs before it accepts users again. With less, the first user would fill the
- * disk again.
+ * The free space that a node with a full disk needs before it accepts users again. With less, the first user
+ * would fill the disk again.
  */
 const spaceMinBytes = 1024 * 1024
 
@@ -78,7 +83,10 @@ export class DrainTracker {
     this.ownReason()
   }
 
-  /** Records that this node's files are lost or corrupt, so that its final heartbeat before shutdown reports it. */
+  /**
+   * Records that this node's files are lost or corrupt, so that its final heartbeat before shutdown reports
+   * it.
+   */
   storageFailed(): void {
     this.#hasStorageFailed = true
   }

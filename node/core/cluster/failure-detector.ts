@@ -9,23 +9,35 @@ import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 
 const heartbeatIntervalMs = 1_000
 /**
- * Above this many members, the heartbeat interval grows in proportion to the cluster. At a fixed interval, the heartbeats
- * of 25 members keep two cores busy.
+ * Above this many members, the heartbeat interval grows in proportion to the cluster. At a fixed interval,
+ * the heartbeats of 25 members keep two cores busy.
  */
 const membersAtFullRate = 10
 /** A member counts as dead after this many heartbeat intervals of silence, which tolerates lost messages. */
 const missedHeartbeatsMax = 3.2
 /** How long after startup a node waits for heartbeats before it concludes that a silent member is down. */
 const warmUpMs = 5_000
-/** The delay between checks of whether a disconnected member's port refuses connections, which proves it exited. */
+/**
+ * The delay between checks of whether a disconnected member's port refuses connections, which proves it
+ * exited.
+ */
 const probeRetryDelayMs = 500
-/** The age advances this long before a heartbeat, so that it is usually durable in time. No heartbeat waits for it. */
+/**
+ * The age advances this long before a heartbeat, so that it is usually durable in time. No heartbeat waits
+ * for it.
+ */
 const ageLeadMs = 100
 
-/** A member's progress in moving users' data: the newest member lists for which it has scanned and replicated it. */
+/**
+ * A member's progress in moving users' data: the newest member lists for which it has scanned and replicated
+ * it.
+ */
 export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'handedOffVersion'>
 
-/** The heartbeat fields that other services supply to the failure detector. At run time, modules add their own. */
+/**
+ * The heartbeat fields that other services supply to the failure detector. At run time, modules add their
+ * own.
+ */
 type OwnHeartbeat = Omit<
   MessageOf<typeof heartbeatTopic>,
   'member' | 'starts' | 'incarnation' | 'age' | 'isStale' | 'sequence' | 'stopping' | 'membersVersion'
@@ -34,7 +46,9 @@ type OwnHeartbeat = Omit<
 /** A member's last heartbeat, and the monotonic time of its arrival. */
 export type Heartbeat = OwnHeartbeat & { readonly receivedAtMs: number }
 
-/** Why a member is down: a graceful shutdown (`stopped`), a refused port (`dead`), or no response (`silent`). */
+/**
+ * Why a member is down: a graceful shutdown (`stopped`), a refused port (`dead`), or no response (`silent`).
+ */
 export type Absence = 'stopped' | 'dead' | 'silent'
 
 type PeerState = {
@@ -66,7 +80,9 @@ type FailureDetectorOptions = Dependencies<
   'fields' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores' | 'transport'
 >
 
-/** Sends heartbeats and tracks which members are alive. Liveness is only a hint; safety never depends on it. */
+/**
+ * Sends heartbeats and tracks which members are alive. Liveness is only a hint; safety never depends on it.
+ */
 export class FailureDetector {
   readonly #options: FailureDetectorOptions
   /** Emitted when a member's new heartbeat arrives. */
@@ -120,7 +136,9 @@ export class FailureDetector {
     return heartbeat && heartbeat.wallMs + this.#options.clock.monotonicMs() - heartbeat.receivedAtMs
   }
 
-  /** Returns why a member is down, or null if it is alive or this node has not been up long enough to tell. */
+  /**
+   * Returns why a member is down, or null if it is alive or this node has not been up long enough to tell.
+   */
   absence(id: MemberId): Absence | null {
     if (this.alive(id)) return null
     const seen = this.#peers.get(id)
@@ -145,7 +163,9 @@ export class FailureDetector {
     return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
   }
 
-  /** Returns the time since the member's last message, or null if none has arrived since this node started. */
+  /**
+   * Returns the time since the member's last message, or null if none has arrived since this node started.
+   */
   lastSeenMs(id: MemberId): number | null {
     if (id === this.#options.selfId) return 0
     const seen = this.#peers.get(id)
@@ -158,8 +178,9 @@ export class FailureDetector {
   }
 
   /**
-   * Sends the final heartbeat before a shutdown, directly to each peer: peers distrust a gossiped one that arrives after
-   * the connection closes. `isStale` reports that this node's data directory is an outdated copy.
+   * Sends the final heartbeat before a shutdown, directly to each peer: peers distrust a gossiped one that
+   * arrives after the connection closes. `isStale` reports that this node's data directory is an outdated
+   * copy.
    */
   announceShutdown({ isStale }: { isStale: boolean }): void {
     for (const { id } of this.#options.transport.connected()) this.#send(id, { isStale })
@@ -189,7 +210,8 @@ export class FailureDetector {
   #peerConnected(peer: PeerInfo): void {
     const seen = this.#entry(peer.id)
     if (peer.hello.starts > seen.starts) {
-      // The peer has restarted, so tell Raft that its previous process is gone, along with any lease that it held.
+      // The peer has restarted, so tell Raft that its previous process is gone, along with any lease that it
+      // held.
       if (seen.starts > 0) this.#reportGone(peer.id)
       seen.starts = peer.hello.starts
       // A restarted peer numbers its heartbeats from the beginning again.
@@ -198,7 +220,8 @@ export class FailureDetector {
     seen.stopping = false
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(peer.id, seen, true)
-    // Send a heartbeat to the new peer only: broadcasts would dominate the traffic while a large cluster starts.
+    // Send a heartbeat to the new peer only: broadcasts would dominate the traffic while a large cluster
+    // starts.
     this.#send(peer.id)
   }
 
@@ -224,7 +247,8 @@ export class FailureDetector {
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     seen.info = {
       ...message,
-      // Keep the highest progress in moving users' data: a restarted member reports 0 until it has rescanned its data.
+      // Keep the highest progress in moving users' data: a restarted member reports 0 until it has rescanned
+      // its data.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
       handedOffVersion: Math.max(message.handedOffVersion, seen.info?.handedOffVersion ?? 0),
       receivedAtMs: seen.receivedAtMs,
@@ -254,7 +278,10 @@ export class FailureDetector {
     this.changed.emit(id, alive)
   }
 
-  /** Tells Raft that the member's process has exited: its port refuses connections, or the member has restarted. */
+  /**
+   * Tells Raft that the member's process has exited: its port refuses connections, or the member has
+   * restarted.
+   */
   #reportGone(member: MemberId): void {
     this.#options.raftDriver.input({ kind: 'peer-gone', member })
   }
@@ -264,9 +291,9 @@ export class FailureDetector {
   }
 
   /**
-   * Probes a member's port after its last connection closed, and treats a refusal as proof that its process exited. A false
-   * alarm from a firewall is harmless: the next heartbeat marks the member alive, and the other voters reject any election
-   * that this node attempts meanwhile.
+   * Probes a member's port after its last connection closed, and treats a refusal as proof that its process
+   * exited. A false alarm from a firewall is harmless: the next heartbeat marks the member alive, and the
+   * other voters reject any election that this node attempts meanwhile.
    */
   #probe(id: MemberId): void {
     const member = this.#options.members.get(id)
@@ -292,7 +319,8 @@ export class FailureDetector {
   #tick(): void {
     this.announce()
     const nowMs = this.#options.clock.monotonicMs()
-    // If this process stalled, extend each peer's heartbeat deadline by the stall, so that none is wrongly marked dead.
+    // If this process stalled, extend each peer's heartbeat deadline by the stall, so that none is wrongly
+    // marked dead.
     const intervalMs = this.intervalMs()
     const stalledMs = Math.max(0, nowMs - this.#heartbeatDueMs - intervalMs)
     this.#heartbeatDueMs = nowMs + intervalMs

@@ -10,7 +10,9 @@ export type Fields<Values = unknown> = {
   read(message: object): Values
 }
 
-/** Defines additional top-level fields of a core message, such as `heartbeatSchema` or `announcementSchema`. */
+/**
+ * Defines additional top-level fields of a core message, such as `heartbeatSchema` or `announcementSchema`.
+ */
 export function fields<Shape extends z.ZodRawShape>(
   message: z.ZodObject,
   shape: Shape,
@@ -33,7 +35,9 @@ export function withFields<Schema extends z.ZodType>(schema: Schema, all: readon
 }
 
 type Provider<Values> = {
-  /** Returns the values that this node puts in a module's extra message fields. Called for each message sent. */
+  /**
+   * Returns the values that this node puts in a module's extra message fields. Called for each message sent.
+   */
   values(): Values
   /** Returns why a peer's join or bootstrap request must be refused, or null. */
   check(received: Values): string | null
@@ -48,7 +52,10 @@ export class MessageFields {
     this.#declared = declared
   }
 
-  /** Registers the source of a module's fields. @throws InvariantError if no module lists them. */
+  /**
+   * Registers the source of a module's fields.
+   * @throws InvariantError if no module lists them.
+   */
   provide<Values>(
     own: Fields<Values>,
     values: () => Values,
@@ -63,7 +70,9 @@ export class MessageFields {
     return Object.assign({}, ...this.#findProviders(message).map((provider) => provider.values()))
   }
 
-  /** Lets each module check its fields in a received message. Returns the first reason to refuse it, or null. */
+  /**
+   * Lets each module check its fields in a received message. Returns the first reason to refuse it, or null.
+   */
   check(message: z.ZodObject, received: object): string | null {
     const reasons = this.#findProviders(message).map((provider) => provider.check(received))
     return reasons.find((reason) => reason !== null) ?? null

@@ -4,13 +4,14 @@ import type { Dependencies } from './dependencies.ts'
 
 const pollIntervalMs = 1_000
 /**
- * A node stops serving users after this many consecutive checks, one per second, find no route to the primary. The limit
- * leaves time to find a relay or to notice that the primary is dead.
+ * A node stops serving users after this many consecutive checks, one per second, find no route to the
+ * primary. The limit leaves time to find a relay or to notice that the primary is dead.
  */
 const noRoutePollsMax = 6
 /**
- * A link between two members is reported as cut once it has been down for this many consecutive checks, one per second. The
- * wait avoids false reports after a stall or partition, when some links reconnect before others.
+ * A link between two members is reported as cut once it has been down for this many consecutive checks, one
+ * per second. The wait avoids false reports after a stall or partition, when some links reconnect before
+ * others.
  */
 const cutPollsMin = 5
 
@@ -21,7 +22,10 @@ type LinkMonitorOptions = Dependencies<
   'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'transport'
 >
 
-/** Exchanges link states in heartbeats, and takes this node out of service while it has no route to the primary. */
+/**
+ * Exchanges link states in heartbeats, and takes this node out of service while it has no route to the
+ * primary.
+ */
 export class LinkMonitor {
   readonly #options: LinkMonitorOptions
   #noRoutePolls = 0
@@ -78,8 +82,8 @@ export class LinkMonitor {
   }
 
   /**
-   * Counts consecutive polls in which this node knows a primary from gossip but can't reach it. Knowing no primary does not
-   * count, because the other nodes may be no better able to serve users.
+   * Counts consecutive polls in which this node knows a primary from gossip but can't reach it. Knowing no
+   * primary does not count, because the other nodes may be no better able to serve users.
    */
   #pollRoute(): void {
     const { selfId, primaryTracker, transport } = this.#options

@@ -2,7 +2,9 @@ import { LagTracker } from '../../util/lag.ts'
 import type { Dependencies } from './dependencies.ts'
 import type { BacklogSource } from './replication.ts'
 
-/** Reports the committed entries that a voter or learner has not applied, even while it waits for a snapshot. */
+/**
+ * Reports the committed entries that a voter or learner has not applied, even while it waits for a snapshot.
+ */
 export function createLogBacklog(
   options: Dependencies<'announcer' | 'primaryTracker' | 'raftDriver'>,
 ): BacklogSource {

@@ -30,9 +30,13 @@ export const memberRecordSchema = z.object({
   release: releaseSchema,
   /** The member's failure zone. All members without one are treated as sharing a single extra zone. */
   zone: zoneSchema.optional(),
-  /** The fraction of `capacity` that counts when users are assigned. Lowered after an overload. Defaults to 1. */
+  /**
+   * The fraction of `capacity` that counts when users are assigned. Lowered after an overload. Defaults to 1.
+   */
   weight: z.number().gt(0).lt(1).optional(),
-  /** Set by an operator when the member's disk is lost. The next node that joins under this name replaces it. */
+  /**
+   * Set by an operator when the member's disk is lost. The next node that joins under this name replaces it.
+   */
   replaceable: z.literal(true).optional(),
 })
 /** A member as stored in the replicated member list. */

@@ -14,15 +14,17 @@ export type ClusterRows = LogRows & {
   readonly timelines: TimelineTable
   startFromLog(): void
 }
-/** The member list from which users' server sets are computed, and the list version since which it applies. */
+/**
+ * The member list from which users' server sets are computed, and the list version since which it applies.
+ */
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
   readonly members: readonly Omit<PlacementMember, 'weight'>[]
 }
 /**
- * The maximum number of member lists kept while users' data moves to new server sets. Each membership change during a move
- * adds a list, and the oldest lists are dropped.
+ * The maximum number of member lists kept while users' data moves to new server sets. Each membership change
+ * during a move adds a list, and the oldest lists are dropped.
  */
 export const placementsMax = 12
 
@@ -37,11 +39,14 @@ export type ClusterLocal = {
 /** The three databases as the cluster module sees them. */
 export type ClusterStores = Readonly<{ log: LogStore; shop: ClusterRows; local: ClusterLocal }>
 
-/** Stores the members, the removed members, and the earlier member lists whose server sets may still hold data. */
+/**
+ * Stores the members, the removed members, and the earlier member lists whose server sets may still hold
+ * data.
+ */
 export class MemberTable {
   /**
-   * Emitted inside the transaction that applies `cluster.create` or stores a peer's member list, so that modules can store
-   * the fields that they added to that message.
+   * Emitted inside the transaction that applies `cluster.create` or stores a peer's member list, so that
+   * modules can store the fields that they added to that message.
    */
   readonly storing = new Emitter<[message: object]>()
   /** Emitted inside the transaction that applies `cluster.create`. */
@@ -59,7 +64,10 @@ export class MemberTable {
     return this.#meta.get('members_version', 0)
   }
 
-  /** Sets the member list's version after a change. If the change affects server sets, also keeps the earlier list. */
+  /**
+   * Sets the member list's version after a change. If the change affects server sets, also keeps the earlier
+   * list.
+   */
   setVersion(version: LogIndex): void {
     const before = this.placements()
     this.#meta.set('members_version', version)
@@ -78,8 +86,8 @@ export class MemberTable {
   }
 
   /**
-   * Returns the member lists from which server sets are computed, the current one first. Users' data may remain in the sets
-   * of an earlier list until `member.complete-hand-off` is applied.
+   * Returns the member lists from which server sets are computed, the current one first. Users' data may
+   * remain in the sets of an earlier list until `member.complete-hand-off` is applied.
    */
   placements(): readonly Placement[] {
     const known = this.#meta.get<readonly Placement[] | null>('placements', null)

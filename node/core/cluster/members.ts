@@ -13,11 +13,14 @@ import { membersRpc, type MemberList } from './messages.ts'
 
 const memberListTimeoutMs = 1_500
 /**
- * The delay before requesting a peer's member list again. It is short because a node without a member list cannot confirm
- * that it has all of a user's data.
+ * The delay before requesting a peer's member list again. It is short because a node without a member list
+ * cannot confirm that it has all of a user's data.
  */
 const retryDelayMs = 1_000
-/** How long a removed member stays connected, so that it learns of its removal from the primary's announcements. */
+/**
+ * How long a removed member stays connected, so that it learns of its removal from the primary's
+ * announcements.
+ */
 const removalGraceMs = 1_500
 
 type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed' | 'clusterLevel'> & {
@@ -29,7 +32,10 @@ type MembersOptions = Dependencies<'clusterTime' | 'raftDriver' | 'rpc' | 'store
 /** The member list. Voters read it from the log; non-voters fetch the newest version from any member. */
 export class Members {
   readonly #options: MembersOptions
-  /** Emitted when the member list has changed. A list received from a peer includes the fields that modules added. */
+  /**
+   * Emitted when the member list has changed. A list received from a peer includes the fields that modules
+   * added.
+   */
   readonly changed = new Emitter<[list: object]>()
   /** Emitted when a newly connected peer has responded with its member list. */
   readonly received = new Emitter<[list: MemberList]>()
@@ -80,8 +86,8 @@ export class Members {
   }
 
   /**
-   * Returns the member lists from which server sets are computed: the current one, then earlier ones whose sets may still
-   * hold users' data.
+   * Returns the member lists from which server sets are computed: the current one, then earlier ones whose
+   * sets may still hold users' data.
    */
   placements(): readonly Placement[] {
     return this.#placements
@@ -152,8 +158,9 @@ export class Members {
   }
 
   /**
-   * Rejects removed members after a grace period in which they can fetch the new list. A member must learn of its removal,
-   * or it keeps accepting writes that no other member has. A member that was offline fetches the list when it reconnects.
+   * Rejects removed members after a grace period in which they can fetch the new list. A member must learn of
+   * its removal, or it keeps accepting writes that no other member has. A member that was offline fetches the
+   * list when it reconnects.
    */
   #rejectRemovedSoon(): void {
     if (this.#isRejectionPending) return
@@ -164,7 +171,9 @@ export class Members {
     })
   }
 
-  /** Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log. */
+  /**
+   * Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log.
+   */
   adopt(list: MemberList): void {
     this.#options.clusterTime.initialize(list.clusterTimeMs)
     if (list.membersVersion <= this.#version) return
@@ -187,8 +196,8 @@ export class Members {
   }
 
   /**
-   * Fetches the list from `from` or another trusted peer if `version` is newer. Ignores network and disk errors, because
-   * the next announcement triggers a retry.
+   * Fetches the list from `from` or another trusted peer if `version` is newer. Ignores network and disk
+   * errors, because the next announcement triggers a retry.
    */
   async learn(version: LogIndex, from: MemberId): Promise<void> {
     if (version <= this.#version || from === this.#options.selfId) return
@@ -224,8 +233,8 @@ export class Members {
   }
 
   /**
-   * Fetches the list from a newly connected peer. Gossip takes a second or two, which would delay startup, and a node that
-   * was offline may not know the new members.
+   * Fetches the list from a newly connected peer. Gossip takes a second or two, which would delay startup,
+   * and a node that was offline may not know the new members.
    */
   #syncWith(peer: MemberId): void {
     if (this.#options.stores.log.identity().clusterId === null) return

@@ -21,8 +21,8 @@ const term = z.int().min(0)
 const clusterTimeMs = z.int().min(0)
 
 /**
- * The maximum number of nodes of sibling clusters (other live clusters restored or recovered from the same data) that a
- * heartbeat or the status lists.
+ * The maximum number of nodes of sibling clusters (other live clusters restored or recovered from the same
+ * data) that a heartbeat or the status lists.
  */
 export const siblingNodesMax = 3
 
@@ -55,8 +55,8 @@ export const memberListSchema = z.object({
 export type MemberList = z.infer<typeof memberListSchema>
 
 /**
- * Returns the replication work that the member has left, after it compares its data with the member `comparedWith`. Null
- * while it is starting.
+ * Returns the replication work that the member has left, after it compares its data with the member
+ * `comparedWith`. Null while it is starting.
  */
 export const backlogsRpc = rpc('backlogs', {
   request: z.object({ comparedWith: memberIdSchema.nullable() }),
@@ -68,14 +68,19 @@ export const joinSchema = z.object({ member: memberJoinSchema })
 /** Requests membership. Any member forwards it to the primary. */
 export const joinRpc = rpc('join', { request: joinSchema, response: memberListSchema, openTo: 'new-nodes' })
 
-/** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
+/**
+ * Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`.
+ */
 export const membersRpc = rpc('members', {
   request: z.object({ knownVersion: index.optional() }),
   response: memberListSchema,
   openTo: 'non-members',
 })
 
-/** A proposal to create a cluster of `nodes`. Modules can add fields to it, and refuse it based on their values. */
+/**
+ * A proposal to create a cluster of `nodes`. Modules can add fields to it, and refuse it based on their
+ * values.
+ */
 export const bootstrapSchema = z.object({ nodes: z.array(memberIdSchema).max(1_000) })
 /** Asks a peer to consent to a new cluster of `nodes`: the nodes without data that the sender has found. */
 export const bootstrapRpc = rpc('bootstrap', {
@@ -141,7 +146,10 @@ export const heartbeatSchema = z.object({
   member: memberIdSchema,
   starts: z.int().min(1),
   incarnation: incarnationIdSchema,
-  /** A counter that grows while the sender writes to disk. A lower value later reveals a rolled-back data directory. */
+  /**
+   * A counter that grows while the sender writes to disk. A lower value later reveals a rolled-back data
+   * directory.
+   */
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
   isStale: z.boolean().optional(),
@@ -158,12 +166,17 @@ export const heartbeatSchema = z.object({
   catalogVersion: index,
   catalogDigest: digestSchema,
   membersVersion: index,
-  /** The latest member list version for which the sender has moved its users' data to their new server sets. */
+  /**
+   * The latest member list version for which the sender has moved its users' data to their new server sets.
+   */
   placedVersion: index,
   handedOffVersion: index,
   /** Data that the member lacks or has yet to hand off. */
   backlogs: backlogsSchema,
-  /** Nodes of other live clusters that were restored or recovered from the same data. Absent if there are none. */
+  /**
+   * Nodes of other live clusters that were restored or recovered from the same data. Absent if there are
+   * none.
+   */
   siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
   /** Members to which the sender's direct link has failed. Absent if there are none. */
   unreachable: z.array(memberIdSchema).max(1_000).optional(),

@@ -6,11 +6,13 @@ import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { Dependencies } from './dependencies.ts'
 import { snapshotRequestRpc } from './messages.ts'
 
-/** How often to check whether the known primary has changed. Polled, because an announcement expires silently. */
+/**
+ * How often to check whether the known primary has changed. Polled, because an announcement expires silently.
+ */
 const pollIntervalMs = 500
 /**
- * A node that the primary no longer announces as a voter or learner stops following the log after this long without
- * appends.
+ * A node that the primary no longer announces as a voter or learner stops following the log after this long
+ * without appends.
  */
 const appendSilenceMs = 1_000
 const snapshotRequestIntervalMs = 2_000
@@ -25,8 +27,8 @@ type PrimaryTrackerOptions = Dependencies<
 export type Primary = { readonly id: MemberId; readonly term: Term }
 
 /**
- * Tracks the primary and the voters. Switches this node between replicating the Raft log and, as a non-voter, receiving the
- * catalog broadcast.
+ * Tracks the primary and the voters. Switches this node between replicating the Raft log and, as a non-voter,
+ * receiving the catalog broadcast.
  */
 export class PrimaryTracker {
   /** Emitted when the known primary changes, with null if there is none. */
@@ -81,7 +83,8 @@ export class PrimaryTracker {
     if (!this.followsLog()) return this.#options.announcer.lastReceived()?.voters ?? []
     const hint = this.#options.announcer.hint()
     const { config, appliedIndex, raft } = this.#options.raftDriver
-    // If the primary announces that this node is no longer a voter, believe it: the local log may never get that change.
+    // If the primary announces that this node is no longer a voter, believe it: the local log may never get
+    // that change.
     const isHintNewer = hint !== null && hint.term >= raft.term && hint.configIndex > appliedIndex
     return isHintNewer && !hint.voters.includes(this.#options.selfId) ? hint.voters : config.voters
   }
@@ -113,8 +116,8 @@ export class PrimaryTracker {
   }
 
   /**
-   * Returns whether Raft messages from `member` are accepted. Checking the local Raft configuration is not enough: it may
-   * lack a primary elected while this node was offline, and it is empty on a new learner.
+   * Returns whether Raft messages from `member` are accepted. Checking the local Raft configuration is not
+   * enough: it may lack a primary elected while this node was offline, and it is empty on a new learner.
    */
   #isTrusted(member: MemberId): boolean {
     if (this.#options.members.get(member) !== null) return true
@@ -123,13 +126,14 @@ export class PrimaryTracker {
   }
 
   /**
-   * Passes a Raft message to the driver if it comes from a member; any holder of the secret could send one. Drops appends
-   * while this node can't follow the log.
+   * Passes a Raft message to the driver if it comes from a member; any holder of the secret could send one.
+   * Drops appends while this node can't follow the log.
    */
   receive(from: MemberId, message: RaftMessage): void {
     if (!this.#isTrusted(from)) return
     const { clock, incarnations, logger, raftDriver, stores } = this.#options
-    // Don't vote until peers confirm that this node's data directory is current: a stale one may have lost earlier votes.
+    // Don't vote until peers confirm that this node's data directory is current: a stale one may have lost
+    // earlier votes.
     if ((message.kind === 'pre-vote' || message.kind === 'vote') && !incarnations.isVerified) return
     if (message.kind !== 'append') return raftDriver.receive(from, message)
     this.#lastAppendMs = clock.monotonicMs()
@@ -155,7 +159,10 @@ export class PrimaryTracker {
       )
   }
 
-  /** Switches to the catalog broadcast when an announcement shows that this node is no longer a voter or learner. */
+  /**
+   * Switches to the catalog broadcast when an announcement shows that this node is no longer a voter or
+   * learner.
+   */
   #checkDemotion(): void {
     const hint = this.#options.announcer.hint()
     const { selfId, clock, logger, stores, raftDriver } = this.#options
@@ -168,7 +175,10 @@ export class PrimaryTracker {
       logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
   }
 
-  /** Discards the log entries that an installed snapshot covers, and keeps the acknowledged entries after them. */
+  /**
+   * Discards the log entries that an installed snapshot covers, and keeps the acknowledged entries after
+   * them.
+   */
   #snapshotInstalled(): void {
     const { clock, logger, stores, raftDriver } = this.#options
     const { log, shop } = stores

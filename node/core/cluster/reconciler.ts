@@ -9,7 +9,9 @@ import { describeSelf } from './member.ts'
 import { snapshotRequestRpc } from './messages.ts'
 import { nextVoterChange } from './voters.ts'
 
-/** How often the primary checks the set of voters. It also does so after each applied batch of log entries. */
+/**
+ * How often the primary checks the set of voters. It also does so after each applied batch of log entries.
+ */
 const reconcileIntervalMs = 200
 /** A gap this long between timer ticks means that this process stalled, so live members may look dead. */
 const stallThresholdMs = 3 * reconcileIntervalMs
@@ -36,8 +38,8 @@ type ReconcilerOptions = Dependencies<
 >
 
 /**
- * The primary's control loop: creates the cluster, keeps the set of voters right, transfers leadership when draining, and
- * sends snapshots. Level-triggered, so a new primary continues where the old one stopped.
+ * The primary's control loop: creates the cluster, keeps the set of voters right, transfers leadership when
+ * draining, and sends snapshots. Level-triggered, so a new primary continues where the old one stopped.
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions
@@ -47,7 +49,10 @@ export class Reconciler {
   #recordAcksDueMs = 0
   #lastTickAtMs: number
   #membersChangedAtMs: number
-  /** The set of voters is not changed before this time, so that heartbeats can arrive after this process stalled. */
+  /**
+   * The set of voters is not changed before this time, so that heartbeats can arrive after this process
+   * stalled.
+   */
   #graceUntilMs = 0
   #isCreatingCluster = false
   #isChanging = false
@@ -58,7 +63,8 @@ export class Reconciler {
     this.#lastTickAtMs = options.clock.monotonicMs()
     this.#membersChangedAtMs = this.#lastTickAtMs
     options.rpc.handle(snapshotRequestRpc, (from) => this.#handleSnapshotRequest(from))
-    // Record a disconnected member's acknowledged log position now, because this node may die before it returns.
+    // Record a disconnected member's acknowledged log position now, because this node may die before it
+    // returns.
     options.rpc.disconnected.on((member) => this.#recordAck(member))
     options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))
     options.raftDriver.applied.on(() => this.#reconcile())
@@ -77,8 +83,9 @@ export class Reconciler {
   }
 
   /**
-   * Adds one interval to the downtime of each dead member. Every node counts, so that a failover does not restart the wait for
-   * a dead voter. A node that is paused or cut off does not, because to it every member looks dead.
+   * Adds one interval to the downtime of each dead member. Every node counts, so that a failover does not
+   * restart the wait for a dead voter. A node that is paused or cut off does not, because to it every member
+   * looks dead.
    */
   #countDowntime(): void {
     const { members, failureDetector, primaryTracker } = this.#options
@@ -87,7 +94,9 @@ export class Reconciler {
     this.#deadForMs = new Map(dead.map(({ id }) => [id, (this.#deadForMs.get(id) ?? 0) + addedMs]))
   }
 
-  /** Runs one pass of the primary's control loop. Cheap enough to run after each applied batch of log entries. */
+  /**
+   * Runs one pass of the primary's control loop. Cheap enough to run after each applied batch of log entries.
+   */
   #reconcile(): void {
     this.#detectStall()
     const raftDriver = this.#options.raftDriver
@@ -110,8 +119,8 @@ export class Reconciler {
   }
 
   /**
-   * Records the log position that `member` has acknowledged, for rollback detection. Capped at the commit index, because
-   * later entries may legitimately be overwritten.
+   * Records the log position that `member` has acknowledged, for rollback detection. Capped at the commit
+   * index, because later entries may legitimately be overwritten.
    */
   #recordAck(member: MemberId): void {
     const { raft } = this.#options.raftDriver
@@ -120,7 +129,10 @@ export class Reconciler {
     if (lastTerm !== undefined) this.#options.incarnations.acknowledged(member, { lastTerm, lastIndex })
   }
 
-  /** Periodically records each member's acknowledged log position, in case this node dies before the member disconnects. */
+  /**
+   * Periodically records each member's acknowledged log position, in case this node dies before the member
+   * disconnects.
+   */
   #recordAcks(): void {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs < this.#recordAcksDueMs) return
@@ -145,7 +157,9 @@ export class Reconciler {
       })
   }
 
-  /** If this primary is draining, transfers leadership to an eligible, caught-up voter that is not draining. */
+  /**
+   * If this primary is draining, transfers leadership to an eligible, caught-up voter that is not draining.
+   */
   #transferIfDraining(raftDriver: RaftDriver): void {
     const { draining, members, selfId } = this.#options
     if (this.#isChanging || !draining.isDraining(selfId)) return
@@ -206,7 +220,10 @@ export class Reconciler {
       })
   }
 
-  /** Sends a full snapshot to a voter or learner that can't catch up from the log. One transfer at a time per member. */
+  /**
+   * Sends a full snapshot to a voter or learner that can't catch up from the log. One transfer at a time per
+   * member.
+   */
   #sendSnapshot(to: MemberId): void {
     const raftDriver = this.#options.raftDriver
     if (this.#sending.has(to)) return
@@ -217,8 +234,8 @@ export class Reconciler {
         raftDriver.input({ kind: 'snapshot-sent', to, ok: true, index })
       },
       (error: unknown) => {
-        // `conflict` is harmless: the member's catalog became newer than the snapshot during the transfer, so the member
-        // waits for a newer snapshot.
+        // `conflict` is harmless: the member's catalog became newer than the snapshot during the transfer, so
+        // the member waits for a newer snapshot.
         const level = isSoukError(error) && error.code === 'conflict' ? 'info' : 'warn'
         this.#options.logger[level]({ to, reason: String(error) }, 'a snapshot transfer failed; retrying')
         this.#options.clock.timer(snapshotRetryDelayMs, () => {

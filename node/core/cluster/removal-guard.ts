@@ -7,8 +7,8 @@ import type { MemberRecord } from './member.ts'
 import { backlogsRpc } from './messages.ts'
 
 /**
- * How long the removal of a member waits for the others to copy its data before the removal fails. The time suffices for
- * the failure detector to notice a member that has just died.
+ * How long the removal of a member waits for the others to copy its data before the removal fails. The time
+ * suffices for the failure detector to notice a member that has just died.
  */
 const waitMs = 5_000
 const pollIntervalMs = 250
@@ -16,7 +16,10 @@ const requestTimeoutMs = 2_500
 
 type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
 
-/** Asks a member what data it still lacks, because its heartbeat may be a second old. Returns nothing if it is dead. */
+/**
+ * Asks a member what data it still lacks, because its heartbeat may be a second old. Returns nothing if it is
+ * dead.
+ */
 async function requestReport(
   { rpc, failureDetector, replication }: RemovalGuardContext,
   { id, node }: MemberRecord,
@@ -30,11 +33,12 @@ async function requestReport(
 /**
  * Resolves when `member` holds no data that the cluster would lose with its disk.
  *
- * If `member` is alive, all other live members must have fetched its data, because any of them may be removed concurrently.
- * If it is down, one member that has everything is enough.
+ * If `member` is alive, all other live members must have fetched its data, because any of them may be removed
+ * concurrently. If it is down, one member that has everything is enough.
  *
  * @throws `conflict`, with member names in `awaitedBy`, if they are still fetching after five seconds.
- * @throws `needs-confirmation` if `member` is down and some data is on no live member, unless `acceptsDataLoss`.
+ * @throws `needs-confirmation` if `member` is down and some data is on no live member, unless
+ * `acceptsDataLoss`.
  */
 export async function waitUntilDispensable(
   context: RemovalGuardContext,

@@ -9,8 +9,8 @@ export type BacklogSource = {
   /** Called with every heartbeat, so it must be cheap. */
   backlog(): Omit<Backlog, 'kind'>
   /**
-   * Adds to the backlog what `member` has and this node lacks, or throws if `member` does not respond. Required for data
-   * with `handOff: 'pull'`.
+   * Adds to the backlog what `member` has and this node lacks, or throws if `member` does not respond.
+   * Required for data with `handOff: 'pull'`.
    */
   compareWith?(member: MemberId): Promise<void>
 }
@@ -22,8 +22,8 @@ function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
 }
 
 /**
- * Collects from all modules what this node lacks or has yet to hand off, and sends it in the heartbeat. Status, metrics,
- * draining and member removal all rely on these backlogs.
+ * Collects from all modules what this node lacks or has yet to hand off, and sends it in the heartbeat.
+ * Status, metrics, draining and member removal all rely on these backlogs.
  */
 export class Replication {
   readonly #options: ReplicationOptions
@@ -46,7 +46,10 @@ export class Replication {
     this.#kinds.set(data.kind, { data, source })
   }
 
-  /** Adds its `DataKind` to each of a peer's backlogs. A kind that this release does not know gets `handOff: 'pull'`. */
+  /**
+   * Adds its `DataKind` to each of a peer's backlogs. A kind that this release does not know gets
+   * `handOff: 'pull'`.
+   */
   describe(backlogs: readonly Backlog[]): (Backlog & DataKind)[] {
     return backlogs.map((backlog) => ({
       ...backlog,
@@ -54,7 +57,10 @@ export class Replication {
     }))
   }
 
-  /** Returns this node's backlog for each kind of data. A removed member reports only the data that it must still send. */
+  /**
+   * Returns this node's backlog for each kind of data. A removed member reports only the data that it must
+   * still send.
+   */
   backlogs(): Backlog[] {
     const { members, selfId } = this.#options
     const isRemoved = members.isRemoved(selfId)

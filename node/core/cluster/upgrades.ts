@@ -18,7 +18,9 @@ export type UpgradeStatus = {
   readonly state: 'none' | 'rolling' | 'pending'
   /** The cluster's feature level, or null while this node is in no cluster. */
   readonly level: number | null
-  /** The time until the upgrade is finalized automatically, or null unless all members have a higher level. */
+  /**
+   * The time until the upgrade is finalized automatically, or null unless all members have a higher level.
+   */
   readonly finalizesInMs: number | null
 }
 

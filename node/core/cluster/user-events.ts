@@ -19,7 +19,9 @@ export function userEvent<Data>(kind: string): UserEventKind<Data> {
 /** Cancels a subscription. */
 export type Unsubscribe = () => void
 
-/** The maximum number of listeners on one node. A safety net: the HTTP layer's connection limit is much lower. */
+/**
+ * The maximum number of listeners on one node. A safety net: the HTTP layer's connection limit is much lower.
+ */
 const listenersMax = 20_000
 
 type Listener = (event: UserEvent) => void
@@ -53,7 +55,10 @@ export class UserEventBus {
     return this.#count > 0
   }
 
-  /** Subscribes to a user's events. @throws `overloaded` if this node has too many listeners. */
+  /**
+   * Subscribes to a user's events.
+   * @throws `overloaded` if this node has too many listeners.
+   */
   subscribe(user: UserId, listener: Listener): Unsubscribe {
     if (this.#count >= listenersMax)
       throw new SoukError('overloaded', 'too many event streams at this node', {}, { retryAfterSeconds: 5 })

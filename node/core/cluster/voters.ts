@@ -36,14 +36,17 @@ export type VoterDecision =
 export const learnerTimeoutMs = 10_000
 
 /**
- * How long a sole voter waits for a second learner before it promotes the first, so that the cluster goes straight to three
- * voters. A cluster of two voters stops if either dies.
+ * How long a sole voter waits for a second learner before it promotes the first, so that the cluster goes
+ * straight to three voters. A cluster of two voters stops if either dies.
  */
 export const secondLearnerWaitMs = 2_000
 
 const none: VoterDecision = { kind: 'none' }
 
-/** Returns the desired number of voters: all eligible members up to 3, then 3 or 5. A fourth adds no fault tolerance. */
+/**
+ * Returns the desired number of voters: all eligible members up to 3, then 3 or 5. A fourth adds no fault
+ * tolerance.
+ */
 export function targetVoterCount(eligibleCount: number): number {
   return eligibleCount >= 5 ? 5 : Math.max(1, Math.min(eligibleCount, 3))
 }
@@ -59,7 +62,10 @@ type View = {
   readonly isUnfit: (id: MemberId) => boolean
   /** The number of voters in this member's zone. */
   readonly votersInZone: (id: MemberId) => number
-  /** True if a voter should be replaced: it is removed, ineligible, long dead, or in a zone with too many voters. */
+  /**
+   * True if a voter should be replaced: it is removed, ineligible, long dead, or in a zone with too many
+   * voters.
+   */
   readonly needsReplacement: boolean
   /** Learners that may be promoted now. */
   readonly ready: readonly MemberId[]
@@ -106,7 +112,10 @@ function isResponsive(member: VoterCandidate | undefined): boolean {
   return member?.alive === true && member.caughtUp
 }
 
-/** Ranks the non-voters that could become voters: learners first, then by the zone that would have the fewest voters. */
+/**
+ * Ranks the non-voters that could become voters: learners first, then by the zone that would have the fewest
+ * voters.
+ */
 function rankSpares(
   spares: readonly VoterCandidate[],
   zonesOfVoters: readonly VoterCandidate['zone'][],
@@ -127,7 +136,10 @@ function rankSpares(
     .map(({ id }) => id)
 }
 
-/** Returns the next single-server membership change (Raft dissertation, 4.1), or `none` if there is nothing to do yet. */
+/**
+ * Returns the next single-server membership change (Raft dissertation, 4.1), or `none` if there is nothing to
+ * do yet.
+ */
 export function nextVoterChange(situation: VoterSituation): VoterDecision {
   const view = analyze(situation)
   const { config, self, target } = view
@@ -147,7 +159,10 @@ function findSuccessor({ config, self, member, isUnfit }: View): MemberId | null
   return others.find((id) => member(id)?.caughtUp === true) ?? null
 }
 
-/** Takes a cluster of four voters to five if possible, else to three. Four tolerate no more failures than three. */
+/**
+ * Takes a cluster of four voters to five if possible, else to three. Four tolerate no more failures than
+ * three.
+ */
 function leaveFour(view: View): VoterDecision {
   const [next] = view.ready
   if (next !== undefined) return promote(view, next)
@@ -162,8 +177,8 @@ function replaceOne(view: View): VoterDecision {
 }
 
 /**
- * Grows from 1 to 3 or from 3 to 5 voters once two learners have caught up, so that an even count is brief. If a sole voter
- * has only one learner, that learner is promoted anyway, to give the log a second replica.
+ * Grows from 1 to 3 or from 3 to 5 voters once two learners have caught up, so that an even count is brief.
+ * If a sole voter has only one learner, that learner is promoted anyway, to give the log a second replica.
  */
 function grow(view: View): VoterDecision {
   const { voters, learners } = view.config
@@ -189,8 +204,8 @@ function promote({ config }: View, member: MemberId): VoterDecision {
 }
 
 /**
- * Removes the least useful voter other than the primary: removed or ineligible first, then dead, then from the largest
- * zone. Keeping a responsive majority takes priority over that order.
+ * Removes the least useful voter other than the primary: removed or ineligible first, then dead, then from
+ * the largest zone. Keeping a responsive majority takes priority over that order.
  */
 function removeWorst({ config, self, isUnfit, member, votersInZone }: View): VoterDecision {
   const canRespond = (id: MemberId): boolean => id === self || isResponsive(member(id))
@@ -218,7 +233,10 @@ function compareLists(one: readonly number[], other: readonly number[]): number 
   return one.map((value, index) => value - (other[index] ?? 0)).find((difference) => difference !== 0) ?? 0
 }
 
-/** Adds learners until `wanted` are alive, and drops unneeded ones. Replaces one that has been dead for `timeoutMs`. */
+/**
+ * Adds learners until `wanted` are alive, and drops unneeded ones. Replaces one that has been dead for
+ * `timeoutMs`.
+ */
 function adjustLearners(view: View, wanted: number, timeoutMs = learnerTimeoutMs): VoterDecision {
   const { voters, learners } = view.config
   const chosen = view.spares.slice(0, wanted)

@@ -51,19 +51,25 @@ export class Appointments {
     context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
-  /** Returns an id from `createId` whose server set contains a suitable home server, without appointing it. */
+  /**
+   * Returns an id from `createId` whose server set contains a suitable home server, without appointing it.
+   */
   drawUser(createId: () => UserId): UserId {
     const home = chooseNewHome(this.#context, this.#homes.loads, new Set())
     return home === null ? createId() : drawUser(this.#context, home, createId)
   }
 
-  /** Creates a user, and appoints its home server without a lookup. Returns null if no member accepts the user. */
+  /**
+   * Creates a user, and appoints its home server without a lookup. Returns null if no member accepts the
+   * user.
+   */
   async create(createId: () => UserId): Promise<{ user: UserId; assignment: HomeAssignment } | null> {
     const excluded = new Set<MemberId>()
     while (excluded.size < roundsMax && this.#context.members.refusal() === null) {
       const home = chooseNewHome(this.#context, this.#homes.loads, excluded)
       if (home === null) break
-      // Use a new id for each attempt, because a member that did not respond may have accepted the previous one.
+      // Use a new id for each attempt, because a member that did not respond may have accepted the previous
+      // one.
       const user = drawUser(this.#context, home, createId)
       const isInSet = this.#homes.serverSet(user).includes(home)
       const assignment = isInSet ? await this.#appoint(user, { epoch: 1, home }, true) : null
@@ -73,7 +79,10 @@ export class Appointments {
     return null
   }
 
-  /** Queries the server set for the user's home server, and appoints one if necessary. @throws `no-home` */
+  /**
+   * Queries the server set for the user's home server, and appoints one if necessary.
+   * @throws `no-home`
+   */
   async search(user: UserId, options: SearchOptions): Promise<HomeAssignment> {
     const { isExcluded = () => false, isNew = false, mayMove = false } = options
     const homes = this.#homes
@@ -83,7 +92,8 @@ export class Appointments {
       const decision = selectHome({
         self: this.#context.selfId,
         isSelfDraining: homes.isDraining(),
-        // Compute the server set anew: a node that has just started may have received the member list during the query.
+        // Compute the server set anew: a node that has just started may have received the member list during
+        // the query.
         set: homes.serverSet(user),
         responses,
         assignment: homes.assignment(user),
@@ -104,7 +114,10 @@ export class Appointments {
     throw noHome('no member of this user’s server set became home server in time')
   }
 
-  /** Makes `assignment.home` the home server. Returns the assignment under which it serves, or null if it does not. */
+  /**
+   * Makes `assignment.home` the home server. Returns the assignment under which it serves, or null if it does
+   * not.
+   */
   async #appoint(user: UserId, assignment: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
     const { selfId, metrics } = this.#context
     const homes = this.#homes
@@ -171,7 +184,9 @@ export class Appointments {
     return { assignment: homes.assignment(user) ?? assignment, serving: homes.isHome(user) }
   }
 
-  /** Starts reading the user's data from its replicas, so that it is ready when the user's request arrives. */
+  /**
+   * Starts reading the user's data from its replicas, so that it is ready when the user's request arrives.
+   */
   #prefetch(user: UserId): void {
     this.#homes.data.activate(user).catch((error: unknown) => {
       this.#context.logger.debug({ reason: String(error) }, 'failed to prefetch a user’s data')

@@ -25,7 +25,8 @@ export class AssignmentTable {
   }
 
   put(row: AssignmentRow): void {
-    // Not OR REPLACE: it fires no delete trigger for the replaced row, so the trigger-maintained counts would drift.
+    // Not OR REPLACE: it fires no delete trigger for the replaced row, so the trigger-maintained counts would
+    // drift.
     this.#connection.run(
       `INSERT INTO home_assignments (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
        ON CONFLICT (user) DO UPDATE SET epoch = excluded.epoch, home = excluded.home,

@@ -13,7 +13,10 @@ const cachedAssignmentsMax = 20_000
 
 type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; isNew?: boolean }
 
-/** Caches which member is each user's home server; the highest epoch wins. The user's server set also persists it. */
+/**
+ * Caches which member is each user's home server; the highest epoch wins. The user's server set also persists
+ * it.
+ */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
   readonly #local: Pick<HomeLocal, 'assignments'>
@@ -36,8 +39,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Like `assignment`, but caches nothing, so that a scan does not displace the active users. Pass `stored` if you have just
-   * read the user's row.
+   * Like `assignment`, but caches nothing, so that a scan does not displace the active users. Pass `stored`
+   * if you have just read the user's row.
    */
   peek(user: UserId, stored?: HomeAssignment | null): HomeAssignment | null {
     const cached = this.#cache.peek(user)?.row.assignment
@@ -73,8 +76,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Adopts a home assignment if it is newer than the local one, and returns whether it was. With `persist`, resolves only
-   * after the disk write. `isHome` says that the assignment makes this node the home server.
+   * Adopts a home assignment if it is newer than the local one, and returns whether it was. With `persist`,
+   * resolves only after the disk write. `isHome` says that the assignment makes this node the home server.
    */
   async adopt(
     user: UserId,
@@ -103,7 +106,9 @@ export class AssignmentStore {
     this.#cache.set(user, { row, writing: 0, isStored: false, isNew: true })
   }
 
-  /** Writes an assignment that `create` has only cached. It commits with the user's first data, or before it. */
+  /**
+   * Writes an assignment that `create` has only cached. It commits with the user's first data, or before it.
+   */
   persistNew(user: UserId): void {
     const entry = this.#cache.peek(user)
     if (entry?.isNew !== true) return
@@ -118,7 +123,10 @@ export class AssignmentStore {
     })
   }
 
-  /** Records activity of the user, in memory only. After a restart the user may count as idle too early, which is harmless. */
+  /**
+   * Records activity of the user, in memory only. After a restart the user may count as idle too early, which
+   * is harmless.
+   */
   touch(user: UserId): void {
     const known = this.#entry(user)
     if (known !== null) known.row.lastActiveAtMs = this.#clusterTime.nowMs()
@@ -134,8 +142,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Writes a user's assignment to disk. With `toleratesDiskFull`, a full disk leaves the older row there. That is harmless,
-   * because after a restart a node queries the server set before it serves a user.
+   * Writes a user's assignment to disk. With `toleratesDiskFull`, a full disk leaves the older row there.
+   * That is harmless, because after a restart a node queries the server set before it serves a user.
    */
   async #write(user: UserId, entry: CacheEntry, toleratesDiskFull = false): Promise<void> {
     entry.writing += 1

@@ -10,10 +10,10 @@ type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**
- * Tracks the move of users' data to new server sets after the member list changes. In phase 1 (`placedVersion`), every
- * member scans its data under the new list and stops writing to the earlier sets. In phase 2 (`handedOffVersion`), every
- * member waits until the scanned data is replicated in the new sets. The primary then tells all members to forget the
- * earlier sets.
+ * Tracks the move of users' data to new server sets after the member list changes. In phase 1
+ * (`placedVersion`), every member scans its data under the new list and stops writing to the earlier sets. In
+ * phase 2 (`handedOffVersion`), every member waits until the scanned data is replicated in the new sets. The
+ * primary then tells all members to forget the earlier sets.
  */
 export class HandOffTracker {
   readonly #context: HomeContext
@@ -31,8 +31,9 @@ export class HandOffTracker {
   }
 
   /**
-   * Forgets the server sets from when this node was the only member, provided that it has served and restored no user. While
-   * those sets are kept, every quorum read needs a response from this node, and fails if it is down.
+   * Forgets the server sets from when this node was the only member, provided that it has served and restored
+   * no user. While those sets are kept, every quorum read needs a response from this node, and fails if it is
+   * down.
    */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
@@ -52,8 +53,8 @@ export class HandOffTracker {
   }
 
   /**
-   * Updates this node's progress in moving users' data to new server sets. On the primary, also proposes `member.complete-hand-off`
-   * once all members are done.
+   * Updates this node's progress in moving users' data to new server sets. On the primary, also proposes
+   * `member.complete-hand-off` once all members are done.
    */
   tick(): void {
     const { members, log, failureDetector } = this.#context
@@ -64,8 +65,8 @@ export class HandOffTracker {
     if (clusterPlacedVersion > this.#placed.version) this.#placed = this.#now(clusterPlacedVersion)
     const before = this.#own.handedOffVersion
     this.#own = { ...this.#own, handedOffVersion: this.#reached(before, this.#placed) }
-    // Send a heartbeat as soon as this node has moved all its data: the primary waits for it, and the next regular one may
-    // be seconds away.
+    // Send a heartbeat as soon as this node has moved all its data: the primary waits for it, and the next
+    // regular one may be seconds away.
     if (before < members.version() && this.#own.handedOffVersion === members.version())
       failureDetector.announce()
     if (log.isPrimary()) this.#proposeCompletion(this.#minVersion('handedOffVersion'))
@@ -97,7 +98,10 @@ export class HandOffTracker {
     return version > before && !this.#homes.data.hasWaitedSince(atMs) ? version : before
   }
 
-  /** Returns the lowest member list version that any member reports for `phase`. One without a heartbeat counts as 0. */
+  /**
+   * Returns the lowest member list version that any member reports for `phase`. One without a heartbeat
+   * counts as 0.
+   */
   #minVersion(phase: keyof PlacementVersions): LogIndex {
     const { members, failureDetector, selfId } = this.#context
     const reports = members.list().map(({ id }) => (id === selfId ? this.#own : failureDetector.get(id)))

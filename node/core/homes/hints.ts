@@ -8,8 +8,8 @@ const hintsMax = 20_000
 type Homes = { serverSet(user: UserId): MemberId[] }
 
 /**
- * Remembers the home servers that users' sessions name. A hint only selects the member that is tried first. It never becomes
- * an assignment, and a member serves a user only under its own assignment.
+ * Remembers the home servers that users' sessions name. A hint only selects the member that is tried first.
+ * It never becomes an assignment, and a member serves a user only under its own assignment.
  */
 export class HomeHints {
   readonly #context: HomeContext
@@ -42,8 +42,8 @@ export class HomeHints {
   }
 
   /**
-   * Returns the member to try first, or null if the user has no hint. If the hinted member can't be the home server, returns
-   * another member of the server set, which either is its successor or names it.
+   * Returns the member to try first, or null if the user has no hint. If the hinted member can't be the home
+   * server, returns another member of the server set, which either is its successor or names it.
    */
   guess(user: UserId): MemberId | null {
     if (this.#hints.peek(user) === undefined) return null

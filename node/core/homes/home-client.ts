@@ -8,12 +8,17 @@ import { LivenessProbe } from './liveness-probe.ts'
 import type { HomeAssignment, HomeRequest } from './messages.ts'
 import { classifyFailure, noHome } from './retry-policy.ts'
 
-/** The deadline of a client's request, including retries. Failing over to a new home server takes at most a second. */
+/**
+ * The deadline of a client's request, including retries. Failing over to a new home server takes at most a
+ * second.
+ */
 const requestTimeoutMs = 8_000
 /** How long to keep retrying while no member of the server set is reachable. */
 const unreachableTimeoutMs = 1_000
 const retryDelayMs = 100
-/** The maximum number of attempts per request, in case each fails at once. Normally the deadline comes first. */
+/**
+ * The maximum number of attempts per request, in case each fails at once. Normally the deadline comes first.
+ */
 const attemptsMax = 20
 
 type FindOptions = { readonly isExcluded: (member: MemberId) => boolean }
@@ -31,13 +36,16 @@ type RequestOptions = {
   readonly kind: 'read' | 'keyed' | 'unkeyed'
   /** Extra time added to the deadline, for a request that is slow to process. */
   readonly workMs?: number
-  /** The code of a refusal that also fences earlier attempts, so that their unknown outcome no longer matters. */
+  /**
+   * The code of a refusal that also fences earlier attempts, so that their unknown outcome no longer matters.
+   */
   readonly fencingCode?: ErrorCode
 }
 
 /**
  * Runs a request at the user's home server.
- * @throws the home server's error, `no-home`, `overloaded`, or `outcome-unknown` if a write may have taken effect
+ * @throws the home server's error, `no-home`, `overloaded`, or `outcome-unknown` if a write may have taken
+ * effect
  */
 export type HomeCaller<Request, Response> = (
   request: Omit<Request, 'catalogVersion'>,
@@ -167,7 +175,8 @@ export class HomeClient {
     const failure = classifyFailure(error)
     if (failure === 'refused') throw this.#finalError(state, error)
     if (failure === 'unknown') {
-      // A write without an idempotency key is not safe to retry. Only writes that run on this node lack such a key.
+      // A write without an idempotency key is not safe to retry. Only writes that run on this node lack such
+      // a key.
       if (state.kind === 'unkeyed') throw error
       state.isUnknown ||= state.kind === 'keyed'
       // If the home server is still alive, retry there: it recognizes a duplicate by its idempotency key.

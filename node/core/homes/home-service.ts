@@ -43,7 +43,8 @@ export class HomeService {
 
   /**
    * Runs the handler if this node is the home server.
-   * @throws `no-home` with the known assignment, `overloaded`, or `behind` if the local catalog is older than the caller's
+   * @throws `no-home` with the known assignment, `overloaded`, or `behind` if the local catalog is older than
+   * the caller's
    */
   async serve<Request extends HomeRequest, Response>(
     { kind }: Rpc,

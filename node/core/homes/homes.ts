@@ -34,7 +34,9 @@ const cachedUsersMax = 20_000
 export type HomeLocation = { home: NodeAddress; epoch: number; serverSet: NodeAddress[] }
 
 type FindOptions = SearchOptions & {
-  /** Requires a remote home server to confirm that it serves the user, for callers that can't retry elsewhere. */
+  /**
+   * Requires a remote home server to confirm that it serves the user, for callers that can't retry elsewhere.
+   */
   readonly mustConfirm?: boolean
 }
 
@@ -49,7 +51,10 @@ export class Homes {
   readonly setsChanged = new Emitter()
   readonly lookup: HomeLookup
   readonly assignments: AssignmentStore
-  /** Batches writes to `local.db`. Modules share it, so that a user's data and home assignment commit together. */
+  /**
+   * Batches writes to `local.db`. Modules share it, so that a user's data and home assignment commit
+   * together.
+   */
   readonly commit: GroupCommit
   readonly service: HomeService
   readonly handOff: HandOffTracker
@@ -84,13 +89,19 @@ export class Homes {
     context.rpc.handle(pingRpc, async () => ({}))
   }
 
-  /** Registers the one module that keeps user data at home servers. It must report its scans to `this.handOff`. */
+  /**
+   * Registers the one module that keeps user data at home servers. It must report its scans to
+   * `this.handOff`.
+   */
   attach(data: UserData): void {
     assert(this.data === noUserData, 'only one module can attach user data')
     this.data = data
   }
 
-  /** Handles an RPC on the user's home server, and returns a function that calls it from any node, with failover. */
+  /**
+   * Handles an RPC on the user's home server, and returns a function that calls it from any node, with
+   * failover.
+   */
   route<Request extends HomeRequest, Response>(
     rpc: Rpc<Request, Response>,
     handler: NoInfer<HomeHandler<Request, Response>>,
@@ -156,14 +167,17 @@ export class Homes {
     return this.assignments.assignment(user)
   }
 
-  /** Returns the user's home server according to the known assignment, or else a session's hint. Null without either. */
+  /**
+   * Returns the user's home server according to the known assignment, or else a session's hint. Null without
+   * either.
+   */
   knownHome(user: UserId): MemberId | null {
     return this.assignment(user)?.home ?? this.hints.get(user)
   }
 
   /**
-   * Returns whether another member may have served the user since the monotonic time `atMs` without this node being told:
-   * during a stall, or while this node was outside the server set.
+   * Returns whether another member may have served the user since the monotonic time `atMs` without this node
+   * being told: during a stall, or while this node was outside the server set.
    */
   mayHaveMovedSince(user: UserId, atMs: number): boolean {
     if (atMs < this.stalls.unknownUntilMs(user)) return true
@@ -181,8 +195,8 @@ export class Homes {
   }
 
   /**
-   * Returns whether this node is the first live member of the user's server set, counting the home server first. Two nodes
-   * that disagree about which members are alive may both get true.
+   * Returns whether this node is the first live member of the user's server set, counting the home server
+   * first. Two nodes that disagree about which members are alive may both get true.
    */
   isResponsibleFor(user: UserId): boolean {
     const { failureDetector, selfId } = this.#context
@@ -196,8 +210,9 @@ export class Homes {
   }
 
   /**
-   * Adopts a home assignment if it is newer than the local one, and returns whether it was. A member of the server set
-   * persists it first. If this node was the home server, it marks the user's data as possibly stale.
+   * Adopts a home assignment if it is newer than the local one, and returns whether it was. A member of the
+   * server set persists it first. If this node was the home server, it marks the user's data as possibly
+   * stale.
    */
   async adopt(user: UserId, assignment: HomeAssignment | null): Promise<boolean> {
     if (assignment === null || !isHigher(assignment, this.assignment(user))) return false
@@ -209,7 +224,8 @@ export class Homes {
       persist: this.isInSet(user),
       isHome: assignment.home === selfId,
     })
-    // Mark the user's data as stale even if this node stays the home server: another may have served the user in between.
+    // Mark the user's data as stale even if this node stays the home server: another may have served the user
+    // in between.
     if (wasHome) this.data.deactivate(user)
     if (assignment.home === selfId) this.stalls.recordTakeover(user)
     else if (wasHome) this.loads.forget(user)
@@ -223,8 +239,8 @@ export class Homes {
   }
 
   /**
-   * Creates a user with an id from `createId`, on this node or in its zone while the load allows. That takes at most one
-   * message and no disk write.
+   * Creates a user with an id from `createId`, on this node or in its zone while the load allows. That takes
+   * at most one message and no disk write.
    * @throws `no-home`
    */
   async create(createId: () => UserId): Promise<{ user: UserId; location: HomeLocation }> {
@@ -245,7 +261,10 @@ export class Homes {
     return home === undefined ? createId() : drawUser(this.#context, home.id, createId)
   }
 
-  /** Returns an id from `createId` whose server set contains this node or a member in its zone, while the load allows. */
+  /**
+   * Returns an id from `createId` whose server set contains this node or a member in its zone, while the load
+   * allows.
+   */
   drawUser(createId: () => UserId): UserId {
     return this.#appointments.drawUser(createId)
   }
@@ -276,7 +295,8 @@ export class Homes {
     if (this.startup.pending !== null) await this.startup.pending
     const cached = this.findCached(user, options)
     if (cached !== null) return cached
-    // Serve no user while the other members reject this node: it could not replicate the changes that it accepted.
+    // Serve no user while the other members reject this node: it could not replicate the changes that it
+    // accepted.
     const refusal = this.#context.members.refusal()
     if (refusal !== null) throw noHome(refusal)
     const running = this.#searches.get(user)

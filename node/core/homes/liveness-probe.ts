@@ -5,10 +5,15 @@ import { pingRpc } from './messages.ts'
 
 /** How long a forwarded request waits before its home server is pinged, and the delay between pings. */
 const pingIntervalMs = 100
-/** A member counts as unresponsive if a ping takes this long. A busy event loop alone can add 150 ms at each end. */
+/**
+ * A member counts as unresponsive if a ping takes this long. A busy event loop alone can add 150 ms at each
+ * end.
+ */
 const pingTimeoutMs = 500
 
-/** A ping timeout that fires more than this late is ignored: it shows that this process stalled, not the peer. */
+/**
+ * A ping timeout that fires more than this late is ignored: it shows that this process stalled, not the peer.
+ */
 export const stallToleranceMs = 50
 
 type ProbeState = {
@@ -18,8 +23,8 @@ type ProbeState = {
 }
 
 /**
- * Distinguishes an unresponsive member from a busy one by pinging it. A paused process keeps its connections open, and
- * heartbeats detect it too slowly.
+ * Distinguishes an unresponsive member from a busy one by pinging it. A paused process keeps its connections
+ * open, and heartbeats detect it too slowly.
  */
 export class LivenessProbe {
   readonly #context: HomeContext
@@ -34,7 +39,10 @@ export class LivenessProbe {
     return this.#watched.get(member)?.isUnresponsive ?? false
   }
 
-  /** Awaits `response`. @throws `outcome-unknown` as soon as the member fails a ping. */
+  /**
+   * Awaits `response`.
+   * @throws `outcome-unknown` as soon as the member fails a ping.
+   */
   whileResponsive<T>(member: MemberId, response: Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const giveUp = (): void => {

@@ -4,9 +4,14 @@ import type { Heartbeat } from '../cluster/failure-detector.ts'
 import type { HomeContext } from './context.ts'
 import type { Load } from './placement.ts'
 
-/** A user counts as active for this long after a request. Short, so that a new member's count catches up in seconds. */
+/**
+ * A user counts as active for this long after a request. Short, so that a new member's count catches up in
+ * seconds.
+ */
 export const activeForMs = 10_000
-/** The maximum number of active users that are tracked, which is more than a node can serve in `activeForMs`. */
+/**
+ * The maximum number of active users that are tracked, which is more than a node can serve in `activeForMs`.
+ */
 const activeUsersMax = 50_000
 
 /** Tracks this node's active users, and estimates each member's load. */
@@ -14,7 +19,10 @@ export class LoadTracker {
   readonly #context: HomeContext
   /** Active user → the monotonic time of the last request, oldest first. */
   readonly #active = new Map<UserId, number>()
-  /** Counts users assigned to a member since its last heartbeat, so that a burst does not all go to one member. */
+  /**
+   * Counts users assigned to a member since its last heartbeat, so that a burst does not all go to one
+   * member.
+   */
   readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
 
   constructor(context: HomeContext) {

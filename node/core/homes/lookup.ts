@@ -27,8 +27,8 @@ export class HomeLookup {
   }
 
   /**
-   * Returns whether the failure detector has seen the member and now considers it dead. Always false on a removed node,
-   * which gets no heartbeats but still has data to hand off.
+   * Returns whether the failure detector has seen the member and now considers it dead. Always false on a
+   * removed node, which gets no heartbeats but still has data to hand off.
    */
   isKnownDead(member: MemberId): boolean {
     const { failureDetector, members, selfId } = this.#context
@@ -37,8 +37,8 @@ export class HomeLookup {
   }
 
   /**
-   * Queries the assigned home server and the server set in parallel, except `excluded`. Returns early if the assigned home
-   * server confirms, unless the user is idle and `mayMove`.
+   * Queries the assigned home server and the server set in parallel, except `excluded`. Returns early if the
+   * assigned home server confirms, unless the user is idle and `mayMove`.
    */
   async queryAll(
     user: UserId,

@@ -3,7 +3,10 @@ import { memberIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import { traceSchema } from '../../util/trace.ts'
 import { rpc } from '../network/messages.ts'
 
-/** A user's home server and the epoch of that choice. Replication messages carry it along with the user's data. */
+/**
+ * A user's home server and the epoch of that choice. Replication messages carry it along with the user's
+ * data.
+ */
 export const homeAssignmentSchema = z.object({ epoch: z.int().min(1), home: memberIdSchema })
 /** A user's home server and the epoch of that choice. The higher (epoch, home) wins. */
 export type HomeAssignment = z.infer<typeof homeAssignmentSchema>
@@ -47,7 +50,10 @@ export const homeAssumeRpc = rpc('home-assume', {
 /** The maximum number of takeovers that a node remembers and lists. */
 export const takeoversMax = 4_000
 
-/** Lists the users of the caller's server sets whose home server the responder has become in the last `withinMs`. */
+/**
+ * Lists the users of the caller's server sets whose home server the responder has become in the last
+ * `withinMs`.
+ */
 export const homeTakeoversRpc = rpc('home-takeovers', {
   request: z.object({ withinMs: z.int().min(0), membersVersion: z.int().min(0) }),
   /** `users` is null if the responder does not remember that far back, or has another member list. */

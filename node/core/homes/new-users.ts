@@ -1,17 +1,24 @@
-/** A new user's home server is chosen first. The user's id is then drawn until its server set contains that member. */
+/**
+ * A new user's home server is chosen first. The user's id is then drawn until its server set contains that
+ * member.
+ */
 
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
 import { serverSet, shouldPassOn, unitHash } from './placement.ts'
 
-/** The maximum number of server sets computed for one new user. At equal capacities, most of them contain the member. */
+/**
+ * The maximum number of server sets computed for one new user. At equal capacities, most of them contain the
+ * member.
+ */
 const drawsMax = 16
 
 /**
- * Returns the home server for a new user, or null if no member accepts users. It is this node, unless a random member of its
- * zone, or then one of any zone, is clearly less loaded (Mitzenmacher, 2001, "The power of two choices in randomized load
- * balancing"). An idle member so gets at most twice its share, whereas the least loaded one would get all new users.
+ * Returns the home server for a new user, or null if no member accepts users. It is this node, unless a
+ * random member of its zone, or then one of any zone, is clearly less loaded (Mitzenmacher, 2001, "The power
+ * of two choices in randomized load balancing"). An idle member so gets at most twice its share, whereas the
+ * least loaded one would get all new users.
  */
 export function chooseNewHome(
   { draining, members, random, selfId }: HomeContext,
@@ -37,8 +44,9 @@ export function chooseNewHome(
 }
 
 /**
- * Draws random ids until the server set of one contains `home`. Returns the last one if none does, which takes a member of
- * very low capacity. The choice costs an id only about log2(members) bits of its randomness.
+ * Draws random ids until the server set of one contains `home`. Returns the last one if none does, which
+ * takes a member of very low capacity. The choice costs an id only about log2(members) bits of its
+ * randomness.
  */
 export function drawUser(
   { members, nodeConfig }: HomeContext,

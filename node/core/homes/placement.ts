@@ -1,6 +1,6 @@
 /**
- * Weighted rendezvous hashing (Thaler and Ravishankar, 1998, "Using name-based mappings to increase hit rates"), with
- * scores −w / ln h (Schindelhauer and Schomaker, 2005, "Weighted distributed hash tables").
+ * Weighted rendezvous hashing (Thaler and Ravishankar, 1998, "Using name-based mappings to increase hit
+ * rates"), with scores −w / ln h (Schindelhauer and Schomaker, 2005, "Weighted distributed hash tables").
  */
 
 import { hash } from 'node:crypto'
@@ -21,8 +21,8 @@ export function unitHash(user: UserId, member: MemberId): number {
 }
 
 /**
- * Returns a member's score for a user, which is 0 only without capacity. Its chance of scoring highest is proportional to
- * its effective capacity.
+ * Returns a member's score for a user, which is 0 only without capacity. Its chance of scoring highest is
+ * proportional to its effective capacity.
  */
 function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<MemberId, number>): number {
   if (member.capacity <= 0) return 0
@@ -31,7 +31,10 @@ function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<Mem
   return -effectiveCapacity(member) / Math.log(unit)
 }
 
-/** Returns the position of the highest score above 0, or -1. It skips the zone of `avoided`. Ties go to the lowest id. */
+/**
+ * Returns the position of the highest score above 0, or -1. It skips the zone of `avoided`. Ties go to the
+ * lowest id.
+ */
 function findBest(
   members: readonly PlacementMember[],
   scores: readonly number[],
@@ -48,11 +51,12 @@ function findBest(
 }
 
 /**
- * Returns the user's server set, in order of preference. Draining members stay in it, so a restart changes no set. Members
- * with capacity 0 are in no set.
+ * Returns the user's server set, in order of preference. Draining members stay in it, so a restart changes no
+ * set. Members with capacity 0 are in no set.
  *
- * If the set would lie in one zone, its last slot goes to a member of another zone. Zones matter only then, which keeps
- * sets balanced and stable. To compute a user's sets under several member lists, share `hashes` between the calls.
+ * If the set would lie in one zone, its last slot goes to a member of another zone. Zones matter only then,
+ * which keeps sets balanced and stable. To compute a user's sets under several member lists, share `hashes`
+ * between the calls.
  */
 export function serverSet(
   user: UserId,
@@ -87,7 +91,10 @@ function usersPerCapacity(load: Load): number {
   return load.capacity > 0 ? load.users / load.capacity : Number.POSITIVE_INFINITY
 }
 
-/** Returns the least loaded candidate, by rounded CPU load and then users per capacity, or null. Ties go to the first. */
+/**
+ * Returns the least loaded candidate, by rounded CPU load and then users per capacity, or null. Ties go to
+ * the first.
+ */
 export function leastLoaded(
   candidates: readonly MemberId[],
   getLoad: (member: MemberId) => Load,
@@ -113,31 +120,42 @@ export function fewestUsers(
 
 /** Users start to move when one member has this many times as many users per unit of capacity as another. */
 const migrationRatio = 1.3
-/** Rebalancing starts only if two members also differ by this many users, because small counts vary by chance. */
+/**
+ * Rebalancing starts only if two members also differ by this many users, because small counts vary by chance.
+ */
 const migrationUsersMin = 20
 /** Rebalancing stops when the ratio between two members' users per capacity has fallen to this value. */
 const migrationEndRatio = 1.04
-/** Rebalancing stops when two members differ by at most this many users. Each move changes the difference by two. */
+/**
+ * Rebalancing stops when two members differ by at most this many users. Each move changes the difference by
+ * two.
+ */
 const migrationEndUsers = 2
 /** Rebalancing moves no users to a member whose CPU load is this many points higher. */
 const migrationLoadPercent = 50
 
 /**
- * By how much the preferred member must exceed another before that one gets a user: in CPU load, or else both in the ratio
- * and in the number of users. Another zone (`far`) takes more, because the user then pays a round trip for each request.
+ * By how much the preferred member must exceed another before that one gets a user: in CPU load, or else both
+ * in the ratio and in the number of users. Another zone (`far`) takes more, because the user then pays a
+ * round trip for each request.
  */
 const tolerances = {
   near: { loadPercent: 25, ratio: 1.05, users: 4 },
   far: { loadPercent: 50, ratio: 1.2, users: 50 },
 } as const
 
-/** Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference. */
+/**
+ * Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference.
+ */
 function exceeds(from: Load, to: Load, ratio: number, difference: number): boolean {
   const [more, fewer] = [usersPerCapacity(from), usersPerCapacity(to)]
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 
-/** Returns whether `preferred` is so much more loaded than `other` that `other` should become a user's home server. */
+/**
+ * Returns whether `preferred` is so much more loaded than `other` that `other` should become a user's home
+ * server.
+ */
 export function shouldPassOn(preferred: Load, other: Load, distance: keyof typeof tolerances): boolean {
   const { loadPercent, ratio, users } = tolerances[distance]
   const gapPercent = preferred.loadPercent - other.loadPercent
@@ -146,8 +164,8 @@ export function shouldPassOn(preferred: Load, other: Load, distance: keyof typeo
 }
 
 /**
- * Returns the first of `preferred` that is a candidate in this node's zone, unless another candidate in the zone, or then
- * one outside it, is clearly less loaded. Returns null without candidates.
+ * Returns the first of `preferred` that is a candidate in this node's zone, unless another candidate in the
+ * zone, or then one outside it, is clearly less loaded. Returns null without candidates.
  */
 export function chooseHome(
   candidates: readonly MemberId[],
@@ -165,17 +183,26 @@ export function chooseHome(
   return shouldPassOn(getLoad(home), getLoad(other), 'far') ? other : home
 }
 
-/** Returns whether rebalancing should move users to another zone. It tolerates more than the choice of a home server. */
+/**
+ * Returns whether rebalancing should move users to another zone. It tolerates more than the choice of a home
+ * server.
+ */
 export function shouldLeaveZone(from: Load, to: Load): boolean {
   return exceeds(from, to, migrationRatio, (2 * tolerances.far.users) / Math.max(from.capacity, to.capacity))
 }
 
-/** Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to `to`. */
+/**
+ * Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to
+ * `to`.
+ */
 export function shouldStartRebalancing(from: Load, to: Load): boolean {
   return exceeds(from, to, migrationRatio, migrationUsersMin / Math.max(from.capacity, to.capacity))
 }
 
-/** Returns whether rebalancing should continue. The threshold is far below the one that starts it (hysteresis). */
+/**
+ * Returns whether rebalancing should continue. The threshold is far below the one that starts it
+ * (hysteresis).
+ */
 export function shouldContinueRebalancing(from: Load, to: Load): boolean {
   return exceeds(from, to, migrationEndRatio, migrationEndUsers / Math.min(from.capacity, to.capacity))
 }

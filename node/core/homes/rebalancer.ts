@@ -17,29 +17,36 @@ import {
 const rebalanceIntervalMs = 1_000
 /** The maximum number of users that a node moves per second. Each move costs two RPCs and two writes. */
 const movesMax = 100
-/** Balancing moves this share of the active users per second. Low, so that load reports keep up with the moves. */
+/**
+ * Balancing moves this share of the active users per second. Low, so that load reports keep up with the
+ * moves.
+ */
 const balancedShare = 0.02
 /** Balancing may always move this many users per second. */
 const balancedUsersMin = 10
 /** The maximum number of active users that one pass considers. */
 const usersPerTickMax = 500
 /**
- * An imbalance must last this many passes before users move, because placing new users usually evens it out sooner. It
- * exceeds `activeForMs`, so that a burst that has ended moves nobody. Balancing then runs for as many passes.
+ * An imbalance must last this many passes before users move, because placing new users usually evens it out
+ * sooner. It exceeds `activeForMs`, so that a burst that has ended moves nobody. Balancing then runs for as
+ * many passes.
  */
 const patienceTicks = (1.5 * activeForMs) / rebalanceIntervalMs
 
 /**
- * Moves active users to another home server when this node drains, has left their server set, or stays much more loaded than
- * another member of the set. It never reads stored assignments: an idle user causes no load, and gets another home server
- * with the next request if necessary.
+ * Moves active users to another home server when this node drains, has left their server set, or stays much
+ * more loaded than another member of the set. It never reads stored assignments: an idle user causes no load,
+ * and gets another home server with the next request if necessary.
  */
 export class Rebalancer {
   readonly #context: HomeContext
   readonly #homes: Homes
   /** The number of consecutive passes that found a clear imbalance. */
   #unevenTicks = 0
-  /** The number of passes for which balancing continues, even if the imbalance is no longer clear (hysteresis). */
+  /**
+   * The number of passes for which balancing continues, even if the imbalance is no longer clear
+   * (hysteresis).
+   */
   #balancingTicks = 0
   /** Where the next pass continues in the list of active users. */
   #offset = 0
@@ -93,12 +100,16 @@ export class Rebalancer {
     return !isMuchBusier(load, own) && (loads.isNear(member) ? hasMore : shouldLeaveZone)(own, load)
   }
 
-  /** Moves some of `users` to the members of their sets with the fewest active users, in this node's zone if possible. */
+  /**
+   * Moves some of `users` to the members of their sets with the fewest active users, in this node's zone if
+   * possible.
+   */
   async #balance(users: readonly UserId[]): Promise<void> {
     const { loads } = this.#homes
     const { selfId } = this.#context
     let left = Math.min(movesMax, Math.max(balancedUsersMin, loads.get(selfId).users * balancedShare))
-    // Those who have moved least go first, so that a member that got too many users does not send the same ones back.
+    // Those who have moved least go first, so that a member that got too many users does not send the same
+    // ones back.
     const epochs = new Map(users.map((user) => [user, this.#homes.assignment(user)?.epoch ?? 0]))
     for (const [user] of [...epochs].sort(([, one], [, other]) => one - other)) {
       if (left <= 0) return
@@ -108,13 +119,17 @@ export class Rebalancer {
       const target = fewestUsers(near.length > 0 ? near : all, (member) => loads.get(member))
       if (target === null) continue
       left -= 1
-      // Count the user twice until the target's next heartbeat, because other members are moving users there too.
+      // Count the user twice until the target's next heartbeat, because other members are moving users there
+      // too.
       loads.countAssigned(target)
       await this.#move(user, target)
     }
   }
 
-  /** Sends the user's data to `target`, then makes `target` the home server. If either step fails, the user stays. */
+  /**
+   * Sends the user's data to `target`, then makes `target` the home server. If either step fails, the user
+   * stays.
+   */
   async #move(user: UserId, target: MemberId): Promise<void> {
     const { metrics, selfId } = this.#context
     // Count the user at once, so that concurrent moves don't all choose the same target.

@@ -14,7 +14,10 @@ export function retryableError(code: ErrorCode, message: string, data: SoukError
   return new SoukError(code, message, data, { retryAfterSeconds: 1 })
 }
 
-/** Returns the `no-home` error of a member that is not the home server. It carries the assignment that the member knows. */
+/**
+ * Returns the `no-home` error of a member that is not the home server. It carries the assignment that the
+ * member knows.
+ */
 export function notHome(assignment: HomeAssignment | null): SoukError {
   return retryableError('no-home', 'another member is the user’s home server', { assignment })
 }
@@ -30,8 +33,8 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
     case 'outcome-unknown':
       return 'unknown'
     case 'no-home':
-      // A `no-home` error that names no assignment is final: it comes from the home server, which lacks some of the user's
-      // data.
+      // A `no-home` error that names no assignment is final: it comes from the home server, which lacks some
+      // of the user's data.
       return 'assignment' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':

@@ -58,8 +58,8 @@ type HomeSelection =
   | { readonly kind: 'unreachable' }
 
 /**
- * Keeps the home server if it has confirmed the highest known assignment and need not give up the user. Otherwise picks a
- * new one at the next epoch.
+ * Keeps the home server if it has confirmed the highest known assignment and need not give up the user.
+ * Otherwise picks a new one at the next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
   const best = [...input.responses.values()]
@@ -91,7 +91,10 @@ function isDraining({ self, isSelfDraining, responses }: SelectionInput, member:
   return member === self ? isSelfDraining : (responses.get(member)?.draining ?? false)
 }
 
-/** Returns the live member of the set that `chooseHome` picks. If all are draining, prefers the assigned home server. */
+/**
+ * Returns the live member of the set that `chooseHome` picks. If all are draining, prefers the assigned home
+ * server.
+ */
 function bestHome(input: SelectionInput, assigned: MemberId | null): MemberId | null {
   const { self, set, responses, excluded } = input
   const live = set.filter((member) => (member === self || responses.has(member)) && !excluded.has(member))
@@ -106,8 +109,9 @@ function readQuorum(setSize: number, acks: number): number {
 }
 
 /**
- * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S members must have
- * responded (Dynamo, section 4.5). Removed members count toward S, because they may not have handed off their data yet.
+ * Checks the read quorum: in the current server set and each earlier one (`groups`), S − `acks` + 1 of the S
+ * members must have responded (Dynamo, section 4.5). Removed members count toward S, because they may not
+ * have handed off their data yet.
  */
 export function hasReadQuorum(
   groups: readonly (readonly MemberId[])[],

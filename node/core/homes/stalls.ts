@@ -10,7 +10,10 @@ import type { UserData } from './user-data.ts'
 const stallThresholdMs = 500
 const stallCheckIntervalMs = 200
 const requestTimeoutMs = 500
-/** A request also covers this much time before the stall, because the responder counts back from when it arrives. */
+/**
+ * A request also covers this much time before the stall, because the responder counts back from when it
+ * arrives.
+ */
 const marginMs = 2_000
 /** The maximum number of requests to one member. A request is repeated only if another stall delayed it. */
 const attemptsMax = 3
@@ -25,8 +28,8 @@ type Tick = { readonly atMs: number; readonly membersVersion: LogIndex }
 type Takeover = { readonly user: UserId; readonly set: readonly MemberId[]; readonly atMs: number }
 
 /**
- * Finds out which users another member may have served while this node was stalled. Every node remembers its recent
- * takeovers, and a node that has stalled asks each member for them once.
+ * Finds out which users another member may have served while this node was stalled. Every node remembers its
+ * recent takeovers, and a node that has stalled asks each member for them once.
  */
 export class StallRecovery {
   readonly #context: HomeContext
@@ -52,21 +55,28 @@ export class StallRecovery {
     every(this.#context.clock, stallCheckIntervalMs, () => this.#detect())
   }
 
-  /** Records that this node has become the home server of a user whom another member may have served before. */
+  /**
+   * Records that this node has become the home server of a user whom another member may have served before.
+   */
   recordTakeover(user: UserId): void {
     this.#takeovers.push({ user, set: this.#homes.serverSet(user), atMs: this.#context.clock.monotonicMs() })
     if (this.#takeovers.length <= takeoversMax) return
     this.#completeSinceMs = this.#takeovers.splice(0, takeoversMax / 2).at(-1)?.atMs ?? this.#completeSinceMs
   }
 
-  /** Returns the responses that must arrive before this node may serve the user, or null if there was no recent stall. */
+  /**
+   * Returns the responses that must arrive before this node may serve the user, or null if there was no
+   * recent stall.
+   */
   pending(user: UserId): Promise<unknown> | null {
     this.#detect()
     if (this.#pending.size === 0) return null
     return Promise.all(this.#getMembers(user).flatMap((member) => this.#pending.get(member) ?? []))
   }
 
-  /** Returns the last monotonic time at which a member may have served the user without this node being told. */
+  /**
+   * Returns the last monotonic time at which a member may have served the user without this node being told.
+   */
   unknownUntilMs(user: UserId): number {
     if (this.#unknownUntilMs.size === 0) return -Infinity
     return Math.max(...this.#getMembers(user).map((member) => this.#unknownUntilMs.get(member) ?? -Infinity))

@@ -3,15 +3,18 @@ import type { MemberId, UserId } from '../../util/ids.ts'
 /** The hooks of the module that replicates each user's data within the user's server set. */
 export type UserData = {
   /**
-   * Reads a quorum of the user's replicas. Called before the user is served. An earlier read suffices once `stalls.pending`
-   * has resolved, unless `mayHaveMovedSince` holds.
+   * Reads a quorum of the user's replicas. Called before the user is served. An earlier read suffices once
+   * `stalls.pending` has resolved, unless `mayHaveMovedSince` holds.
    */
   activate(user: UserId): Promise<void>
   /** Prepares to serve a new user, who has no data to read from the replicas. */
   activateNew(user: UserId): void
   /** Marks the user's data as possibly stale, because another member may have served the user. */
   deactivate(user: UserId): void
-  /** Sends the user's data to the next home server. Resolves false unless that member confirms the same content. */
+  /**
+   * Sends the user's data to the next home server. Resolves false unless that member confirms the same
+   * content.
+   */
   transfer(user: UserId, to: MemberId): Promise<boolean>
   /** Returns whether some user data on this node has had too few replicas ever since `atMs`. */
   hasWaitedSince(atMs: number): boolean

@@ -1,18 +1,28 @@
 /**
- * The calendar: the clock of every date that a person sees, such as a payment deadline. It is cluster time plus an offset,
- * which grows by the time that the cluster was down. It follows the wall clocks, unless they make an implausible jump.
+ * The calendar: the clock of every date that a person sees, such as a payment deadline. It is cluster time
+ * plus an offset, which grows by the time that the cluster was down. It follows the wall clocks, unless they
+ * make an implausible jump.
  */
 
 import { z } from 'zod'
 import { dayMs } from '../../util/durations.ts'
 
-/** Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide. */
+/**
+ * Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator
+ * must decide.
+ */
 export const calendarSchema = z.object({
   offsetMs: z.int(),
   isDoubted: z.boolean(),
-  /** Set if the doubt began with downtime. It lasts as long, so that neither waiting nor a restart changes the verdict. */
+  /**
+   * Set if the doubt began with downtime. It lasts as long, so that neither waiting nor a restart changes the
+   * verdict.
+   */
   isAfterDowntime: z.literal(true).optional(),
-  /** The part of `offsetMs` that is doubted: a jump forward that the calendar has followed, because the time may have passed. */
+  /**
+   * The part of `offsetMs` that is doubted: a jump forward that the calendar has followed, because the time
+   * may have passed.
+   */
   doubtedMs: z.int().optional(),
 })
 /** The calendar's state. */
@@ -26,7 +36,10 @@ export const clockToleranceMs = 60_000
 const jumpMaxMs = dayMs
 /** The longest downtime that is believed without an operator. */
 const downtimeMaxMs = 30 * dayMs
-/** How long after a start a jump counts as downtime. A machine without a clock battery needs NTP to answer first. */
+/**
+ * How long after a start a jump counts as downtime. A machine without a clock battery needs NTP to answer
+ * first.
+ */
 const startupMs = 5 * 60_000
 
 /** What the primary knows when it checks the calendar. */
@@ -42,7 +55,10 @@ export type ClockReadings = {
   readonly isConfirmed: boolean
 }
 
-/** Returns the median. Of two, it is the one nearer to `calendarMs`, so that half of the clocks can't move the calendar. */
+/**
+ * Returns the median. Of two, it is the one nearer to `calendarMs`, so that half of the clocks can't move the
+ * calendar.
+ */
 function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
   const sorted = wallsMs.toSorted((one, other) => one - other)
   const [low, high] = [sorted[(sorted.length - 1) >> 1]!, sorted[sorted.length >> 1]!]
@@ -71,7 +87,10 @@ export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Cal
   return [{ ...doubted, offsetMs: offsetMs + doubtedMs, doubtedMs }, medianMs]
 }
 
-/** Returns the calendar's time without a doubted jump. Whatever can't be undone, such as a deletion, goes by it. */
+/**
+ * Returns the calendar's time without a doubted jump. Whatever can't be undone, such as a deletion, goes by
+ * it.
+ */
 export function getTrustedMs(source: { calendarMs(): number; calendar(): Calendar }): number {
   return source.calendarMs() - (source.calendar().doubtedMs ?? 0)
 }

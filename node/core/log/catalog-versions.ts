@@ -5,11 +5,13 @@ import type { Meta } from '../sqlite/meta.ts'
 
 /** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */
 const versionsMax = 2_000
-/** The maximum total size of the catalog versions kept for lagging members, about that of a large snapshot. */
+/**
+ * The maximum total size of the catalog versions kept for lagging members, about that of a large snapshot.
+ */
 const versionsSizeBytesMax = 64 * 1024 * 1024
 /**
- * The maximum total size of the catalog versions kept for a member that is downloading a snapshot and needs the later
- * versions. If they exceed this size, the member must download a newer snapshot.
+ * The maximum total size of the catalog versions kept for a member that is downloading a snapshot and needs
+ * the later versions. If they exceed this size, the member must download a newer snapshot.
  */
 const versionsHeldSizeBytesMax = 256 * 1024 * 1024
 
@@ -27,7 +29,10 @@ export class VersionTable {
   readonly #meta: Meta
   /** Cached total size of the retained versions. Null if it must be recomputed. */
   #sizeBytes: number | null = null
-  /** Returns the catalog version of the oldest snapshot being downloaded, or null. Later versions must be retained. */
+  /**
+   * Returns the catalog version of the oldest snapshot being downloaded, or null. Later versions must be
+   * retained.
+   */
   oldestNeeded: () => CatalogVersion | null = () => null
 
   constructor(connection: Connection, meta: Meta) {
@@ -44,7 +49,10 @@ export class VersionTable {
     this.#meta.set('catalog', { version, digest })
   }
 
-  /** Jumps to `version` without changing the catalog. Deletes the stored versions, which no longer lead up to it. */
+  /**
+   * Jumps to `version` without changing the catalog. Deletes the stored versions, which no longer lead up to
+   * it.
+   */
   skipTo(version: CatalogVersion): void {
     this.setCurrent({ ...this.current(), version })
     this.#connection.run('DELETE FROM catalog_versions')
@@ -55,7 +63,8 @@ export class VersionTable {
     const json = JSON.stringify(record)
     const sizeBytes = Buffer.byteLength(json)
     const before = this.#size()
-    // A version should never be appended twice. If it is, the row is replaced and the cached size is invalidated.
+    // A version should never be appended twice. If it is, the row is replaced and the cached size is
+    // invalidated.
     const replaced = this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', record.version)
     const sql = 'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, record.version, sizeBytes, json)
@@ -79,8 +88,8 @@ export class VersionTable {
   }
 
   /**
-   * Returns the versions after `afterVersion`, oldest first, up to `sizeBytesMax` but at least one if any exist. Returns
-   * null if the next version is no longer retained.
+   * Returns the versions after `afterVersion`, oldest first, up to `sizeBytesMax` but at least one if any
+   * exist. Returns null if the next version is no longer retained.
    */
   after<Stored extends Versioned>(afterVersion: CatalogVersion, sizeBytesMax: number): Stored[] | null {
     const current = this.current().version

@@ -9,7 +9,10 @@ import type { LogClient } from './client.ts'
 const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** The delay before trying again when no member could supply the next page of changes. */
 const retryDelayMs = 1_000
-/** The most non-voters that are asked for a page that no voter could supply. They store only some kinds of changes. */
+/**
+ * The most non-voters that are asked for a page that no voter could supply. They store only some kinds of
+ * changes.
+ */
 const nonVotersAskedMax = 5
 
 /** A page contains every change after the requested index, up to and including `throughIndex`. */
@@ -37,8 +40,8 @@ interface ChangeSource<Page extends ChangePage> {
 }
 
 /**
- * Returns the log index up to which a page holds every change. Each of `lists` is in log order. A list that reached its
- * `limit` is complete up to its last row, and any other list up to `newest`.
+ * Returns the log index up to which a page holds every change. Each of `lists` is in log order. A list that
+ * reached its `limit` is complete up to its last row, and any other list up to `newest`.
  */
 export function pageEnd(
   newest: LogIndex,
@@ -49,7 +52,9 @@ export function pageEnd(
   )
 }
 
-/** Fetches the changes that this node has not stored yet, because it does not apply the log or was offline. */
+/**
+ * Fetches the changes that this node has not stored yet, because it does not apply the log or was offline.
+ */
 export class ChangePuller<Page extends ChangePage = ChangePage> {
   readonly #context: ChangePullerContext
   readonly #source: ChangeSource<Page>
@@ -85,7 +90,10 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     if (!this.#isPulling && this.isBehind()) this.#start(() => this.#pull())
   }
 
-  /** Asks one member for changes that have not been announced yet. Does nothing while announced ones are missing. */
+  /**
+   * Asks one member for changes that have not been announced yet. Does nothing while announced ones are
+   * missing.
+   */
   poll(): void {
     if (this.#isPulling || this.isBehind()) return
     this.#start(async () => {
@@ -118,13 +126,16 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.pullThrough(0))
   }
 
-  /** Pulls pages of changes until this node has all known ones. Returns false if no member had the next page. */
+  /**
+   * Pulls pages of changes until this node has all known ones. Returns false if no member had the next page.
+   */
   async #pull(): Promise<boolean> {
     while (!this.#context.clock.isStopped && this.#source.watermark() < this.#target) {
       const page = await this.#nextPage(this.#source.watermark())
       if (page === null) return false
       if (!this.#context.clock.isStopped) await this.#source.storePage(page)
-      // Yield between pages: local ones may be read and stored synchronously, so this loop could block the event loop.
+      // Yield between pages: local ones may be read and stored synchronously, so this loop could block the
+      // event loop.
       if (this.isBehind()) await yieldToEventLoop(this.#context.clock)
     }
     return true
@@ -151,7 +162,10 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     return null
   }
 
-  /** Returns the members to ask: the primary, the other voters from a random offset, then a few eligible members. */
+  /**
+   * Returns the members to ask: the primary, the other voters from a random offset, then a few eligible
+   * members.
+   */
   #sources(): MemberId[] {
     const { log, members, primaryTracker, failureDetector, selfId, random } = this.#context
     const rotate = (ids: readonly MemberId[]): MemberId[] => {

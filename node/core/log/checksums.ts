@@ -1,7 +1,7 @@
 /**
- * Checksums of stored log entries, because SQLite does not notice a changed value. The header has its own, so that a member
- * with a damaged command still knows what it has acknowledged, and can vote (Alagappan et al., "Protocol-Aware Recovery for
- * Consensus-Based Storage", FAST 2018, section 3.3).
+ * Checksums of stored log entries, because SQLite does not notice a changed value. The header has its own, so
+ * that a member with a damaged command still knows what it has acknowledged, and can vote (Alagappan et al.,
+ * "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018, section 3.3).
  */
 
 import { crc32 } from 'node:zlib'
@@ -15,7 +15,9 @@ export function computeHeaderCrc({ index, term, kind }: Omit<LogEntry, 'data'>):
   return crc32(`${index} ${term} ${kind}`)
 }
 
-/** Returns whether an entry stands for a command that is damaged on disk. It must be neither applied nor sent. */
+/**
+ * Returns whether an entry stands for a command that is damaged on disk. It must be neither applied nor sent.
+ */
 export function isDamaged({ kind, data }: LogEntry): boolean {
   return kind === 'command' && data === damagedData
 }
@@ -23,7 +25,10 @@ export function isDamaged({ kind, data }: LogEntry): boolean {
 /** No proposal has this data, because commands are JSON. */
 const damagedData = '\0'
 
-/** Returns the entry in a row. A damaged command is replaced (see `isDamaged`). Returns null for any other damage. */
+/**
+ * Returns the entry in a row. A damaged command is replaced (see `isDamaged`). Returns null for any other
+ * damage.
+ */
 export function verifyEntry(row: EntryRow | undefined): LogEntry | null {
   if (row === undefined || computeHeaderCrc(row) !== row.header_crc) return null
   const { index, term, kind, data } = row

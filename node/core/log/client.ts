@@ -21,11 +21,15 @@ import { VoterReads, type LogClientOptions, type QueryDefinition, type QueryOpti
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
 const proposeTimeoutMs = 5_000
-/** The timeout of one attempt to propose a command, so that an unresponsive primary leaves time for a retry. */
+/**
+ * The timeout of one attempt to propose a command, so that an unresponsive primary leaves time for a retry.
+ */
 const attemptTimeoutMs = 1_500
 /** The delay between attempts to propose a command. A change of primary ends the delay early. */
 const retryDelayMs = 50
-/** The maximum number of proposals in flight at one node. Bounds memory, because each holds its command body. */
+/**
+ * The maximum number of proposals in flight at one node. Bounds memory, because each holds its command body.
+ */
 const commandsInFlightMax = 10_000
 /** The maximum size of a command, which leaves headroom below the 4 MiB limit of a log entry. */
 const commandSizeBytesMax = 3 * 1024 * 1024
@@ -48,7 +52,10 @@ export class LogClient {
   readonly changed = new Emitter()
   readonly #wakeUps = new Set<() => void>()
   #proposalCount = 0
-  /** The last term that this node won, and the monotonic time by which the leases of earlier terms have expired. */
+  /**
+   * The last term that this node won, and the monotonic time by which the leases of earlier terms have
+   * expired.
+   */
   #won = { term: 0, exclusiveFromMs: Infinity }
 
   constructor(options: LogClientOptions) {
@@ -74,7 +81,8 @@ export class LogClient {
     })
     options.shop.replaced.on((by) => {
       if (by !== 'full') return
-      // Fail pending proposals that the installed snapshot covers: a snapshot does not show whether they committed.
+      // Fail pending proposals that the installed snapshot covers: a snapshot does not show whether they
+      // committed.
       for (const index of this.#entries.keys())
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
@@ -94,8 +102,9 @@ export class LogClient {
   }
 
   /**
-   * Returns whether this node holds the lease and no other can. A fast failover does not wait for the old lease, and its evidence
-   * can be wrong. The log tolerates that, but an effect on the outside, such as an e-mail, must wait for this.
+   * Returns whether this node holds the lease and no other can. A fast failover does not wait for the old
+   * lease, and its evidence can be wrong. The log tolerates that, but an effect on the outside, such as an
+   * e-mail, must wait for this.
    */
   isExclusivePrimary(): boolean {
     const { clock, raftDriver } = this.#options
@@ -104,8 +113,9 @@ export class LogClient {
   }
 
   /**
-   * Returns the term in which this node is the primary, with or without a lease, or null. What only the primary remembers lasts
-   * as long as this term. Only what it does to the outside needs `isExclusivePrimary`.
+   * Returns the term in which this node is the primary, with or without a lease, or null. What only the
+   * primary remembers lasts as long as this term. Only what it does to the outside needs
+   * `isExclusivePrimary`.
    */
   primaryTerm(): Term | null {
     const { raft, halted } = this.#options.raftDriver
@@ -113,8 +123,8 @@ export class LogClient {
   }
 
   /**
-   * Returns whether a command, a query or a change of a rule is in effect, as far as this node knows. Within a
-   * command, use `rows.supports` instead.
+   * Returns whether a command, a query or a change of a rule is in effect, as far as this node knows. Within
+   * a command, use `rows.supports` instead.
    */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.#options.members.clusterLevel())
@@ -126,10 +136,10 @@ export class LogClient {
   }
 
   /**
-   * Commits a command exactly once per id, retrying across changes of primary, and returns its result. With `waitLocal`, a
-   * node that replicates the log also waits until it has applied the command.
-   * @throws The command's own error; `no-primary` if it was not committed and never will be; `outcome-unknown`;
-   * `overloaded`; `conflict` if the command is above the cluster's feature level.
+   * Commits a command exactly once per id, retrying across changes of primary, and returns its result. With
+   * `waitLocal`, a node that replicates the log also waits until it has applied the command.
+   * @throws The command's own error; `no-primary` if it was not committed and never will be;
+   * `outcome-unknown`; `overloaded`; `conflict` if the command is above the cluster's feature level.
    */
   async propose<Body extends object, Value>(
     command: CommandDefinition<never, Body, Value>,
@@ -158,7 +168,9 @@ export class LogClient {
     }
   }
 
-  /** Proposes a command under a fresh id, for an operation without an idempotency key. Throws like `propose`. */
+  /**
+   * Proposes a command under a fresh id, for an operation without an idempotency key. Throws like `propose`.
+   */
   submit<Body extends object, Value>(
     command: CommandDefinition<never, Body, Value>,
     fields: NoInfer<Body>,
@@ -184,7 +196,8 @@ export class LogClient {
       if (remainingMs <= 0)
         throw maybeSent ? outcomeUnknown() : (diskFullError ?? noPrimary('no primary could be reached'))
       const primary = this.#targetPrimary()
-      // If no primary has taken the command within the default timeout, fail now, even if `timeoutMs` is longer.
+      // If no primary has taken the command within the default timeout, fail now, even if `timeoutMs` is
+      // longer.
       if (!maybeSent && clock.monotonicMs() - startMs >= proposeTimeoutMs)
         throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null) {
@@ -192,7 +205,8 @@ export class LogClient {
           return await this.#attempt(primary.id, proposal, Math.min(remainingMs, attemptTimeoutMs))
         } catch (error) {
           const verdict = classifyFailure(error)
-          // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may still commit.
+          // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may
+          // still commit.
           if (verdict === 'final') throw maybeSent && !isInvalidCommand(error) ? outcomeUnknown() : error
           if (verdict === 'unknown') maybeSent = true
           // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
@@ -205,7 +219,9 @@ export class LogClient {
     }
   }
 
-  /** Returns the primary. A sole voter with a full disk returns itself, so that the caller gets `disk-full`. */
+  /**
+   * Returns the primary. A sole voter with a full disk returns itself, so that the caller gets `disk-full`.
+   */
   #targetPrimary(): { id: MemberId; term: Term } | null {
     const { primaryTracker, raftDriver, selfId } = this.#options
     const known = primaryTracker.primary()
@@ -239,7 +255,8 @@ export class LogClient {
 
   /**
    * Appends a command to this node's log and waits until it is applied.
-   * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in time.
+   * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in
+   * time.
    */
   proposeLocally(proposal: Proposal, timeoutMs: number): Promise<Committed> {
     const { raftDriver, checks, clock } = this.#options
@@ -261,8 +278,9 @@ export class LogClient {
   }
 
   /**
-   * Returns whether this node accepts commands as primary. A new primary accepts them before it has a lease, which saves
-   * callers a retry. That is safe, because the commands can commit only after the first entry of its term.
+   * Returns whether this node accepts commands as primary. A new primary accepts them before it has a lease,
+   * which saves callers a retry. That is safe, because the commands can commit only after the first entry of
+   * its term.
    */
   #acceptsCommands(): boolean {
     const { raft, halted } = this.#options.raftDriver
@@ -345,7 +363,9 @@ export class LogClient {
   }
 }
 
-/** Classifies a failed proposal. A `final` error is thrown; after the others, the same command id is retried. */
+/**
+ * Classifies a failed proposal. A `final` error is thrown; after the others, the same command id is retried.
+ */
 function classifyFailure(error: unknown): 'final' | 'not-done' | 'unknown' {
   if (!isSoukError(error)) return 'final'
   if (error.code === 'no-primary' || error.code === 'disk-full') return 'not-done'

@@ -20,7 +20,10 @@ type ClusterClockOptions = {
   readonly shop: LogRows
 }
 
-/** This node's view of cluster time and the calendar. The primary advances them; other members learn them from the log or from announcements. */
+/**
+ * This node's view of cluster time and the calendar. The primary advances them; other members learn them from
+ * the log or from announcements.
+ */
 export class ClusterClock implements ClusterTime {
   readonly #options: ClusterClockOptions
   /** 0 until cluster time is known from disk or from another member. */
@@ -32,15 +35,18 @@ export class ClusterClock implements ClusterTime {
   /** The stored calendar when this node last looked. */
   #storedCalendar: Calendar
   /**
-   * The primary's cluster time less this node's monotonic time. By it the calendar keeps running while cluster time lags or
-   * stops. Until it is known, only the wall clock can tell how long this node was down.
+   * The primary's cluster time less this node's monotonic time. By it the calendar keeps running while
+   * cluster time lags or stops. Until it is known, only the wall clock can tell how long this node was down.
    */
   #primaryLeadMs: number | null = null
   #resumedAtMs: number | null = null
   /** What the primary adds to its wall clock to date a command. */
   #correctionMs = 0
   #lastAtMs = 0
-  /** Returns the wall clocks of the other live members, and whether they make a quorum with this node. The core sets it. */
+  /**
+   * Returns the wall clocks of the other live members, and whether they make a quorum with this node. The
+   * core sets it.
+   */
   readPeerClocks = (): { readonly wallsMs: readonly number[]; readonly isQuorum: boolean } => ({
     wallsMs: [],
     isQuorum: true,
@@ -53,7 +59,10 @@ export class ClusterClock implements ClusterTime {
     this.#calendar = this.#storedCalendar = options.shop.calendar()
   }
 
-  /** Returns cluster time, or the wall clock while cluster time is unknown and this node serves no requests yet. */
+  /**
+   * Returns cluster time, or the wall clock while cluster time is unknown and this node serves no requests
+   * yet.
+   */
   nowMs(): number {
     return Math.floor(this.#timeMs === 0 ? this.#options.clock.wallMs() : this.#timeMs)
   }
@@ -74,7 +83,9 @@ export class ClusterClock implements ClusterTime {
     return this.#calendar
   }
 
-  /** Advances cluster time and returns it, for a log entry or an announcement. Only the primary may call this. */
+  /**
+   * Advances cluster time and returns it, for a log entry or an announcement. Only the primary may call this.
+   */
   advance(): number {
     const wallMs = this.#options.clock.wallMs()
     if (this.#timeMs === 0) this.#set(initialClusterTimeMs(wallMs))
@@ -98,7 +109,10 @@ export class ClusterClock implements ClusterTime {
       : { atMs, clusterTimeMs, calendar }
   }
 
-  /** Moves the calendar to the members' wall clocks if that is plausible or `isConfirmed`. Only the primary may call this. */
+  /**
+   * Moves the calendar to the members' wall clocks if that is plausible or `isConfirmed`. Only the primary
+   * may call this.
+   */
   checkClocks(isConfirmed = false): void {
     const { clock } = this.#options
     const wallMs = clock.wallMs()
@@ -111,7 +125,10 @@ export class ClusterClock implements ClusterTime {
     this.#correctionMs = Math.abs(timestampMs - wallMs) <= clockToleranceMs ? 0 : timestampMs - wallMs
   }
 
-  /** Records that there is a primary. Returns the monotonic time since which there has been one, except for short outages. */
+  /**
+   * Records that there is a primary. Returns the monotonic time since which there has been one, except for
+   * short outages.
+   */
   #notePrimary(): number {
     if (this.#resumedAtMs === null || this.#elapsedMs() > stepMaxMs)
       this.#resumedAtMs = this.#options.clock.monotonicMs()
@@ -137,8 +154,8 @@ export class ClusterClock implements ClusterTime {
     this.#primaryLeadMs = announcedMs - this.#options.clock.monotonicMs()
     this.#notePrimary()
     const isNonVoter = this.#options.shop.replicationMode() === 'broadcast'
-    // A restarted non-voter jumps to the first announced time, because it can't know how long it was down. Voters get the
-    // time from the log.
+    // A restarted non-voter jumps to the first announced time, because it can't know how long it was down.
+    // Voters get the time from the log.
     const isFirst = this.#timeMs === 0 || (isNonVoter && !this.#hasAnnouncement)
     this.#hasAnnouncement ||= isNonVoter
     const timeMs = isFirst ? announcedMs : followClusterTimeMs(this.#timeMs, announcedMs, this.#elapsedMs())

@@ -1,17 +1,29 @@
-/** Cluster time is the replicated clock that measures durations. A wrong wall clock can only change its rate. */
+/**
+ * Cluster time is the replicated clock that measures durations. A wrong wall clock can only change its rate.
+ */
 
 import { dayMs } from '../../util/durations.ts'
 
-/** The most that one update advances cluster time, in case the monotonic clock jumps, as on a restored virtual machine. */
+/**
+ * The most that one update advances cluster time, in case the monotonic clock jumps, as on a restored virtual
+ * machine.
+ */
 export const stepMaxMs = 10 * 60_000
 /** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
 const earliestMs = 20_000 * dayMs
-/** Cluster time runs at 0.9 to 1.1 times real speed to approach the wall clock, so expiries are within 10%. */
+/**
+ * Cluster time runs at 0.9 to 1.1 times real speed to approach the wall clock, so expiries are within 10%.
+ */
 const rateMin = 0.9
 const rateMax = 1.1
-/** A secondary's cluster time advances at most this many times faster than real time to catch up with the primary's. */
+/**
+ * A secondary's cluster time advances at most this many times faster than real time to catch up with the
+ * primary's.
+ */
 const followRateMax = 2
-/** If the wall clock steps back by at most this much, displayed timestamps hold still instead of going back. */
+/**
+ * If the wall clock steps back by at most this much, displayed timestamps hold still instead of going back.
+ */
 const correctionMaxMs = 60_000
 /** The stored cluster time advances in steps of at least this size, to avoid a write for every command. */
 const rowStepMs = 1_000
@@ -37,7 +49,10 @@ export function applyClusterTimeMs(rowMs: number, stampMs: number): number {
   return stampMs >= rowMs + rowStepMs ? stampMs : rowMs
 }
 
-/** Returns a wall clock timestamp for display. It stays monotonic across small clock corrections and follows large ones. */
+/**
+ * Returns a wall clock timestamp for display. It stays monotonic across small clock corrections and follows
+ * large ones.
+ */
 export function nextTimestampMs(lastMs: number, wallMs: number): number {
   return wallMs < lastMs && lastMs - wallMs <= correctionMaxMs ? lastMs : wallMs
 }

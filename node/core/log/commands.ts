@@ -23,7 +23,10 @@ export function unsupported({ kind }: { readonly kind: string }): SoukError {
 export type Command = {
   readonly v: typeof commandVersion
   readonly id: CommandId
-  /** The date and time at proposal, as the members' clocks agree on it. The state machine never reads a clock itself. */
+  /**
+   * The date and time at proposal, as the members' clocks agree on it. The state machine never reads a clock
+   * itself.
+   */
   readonly atMs: number
   /** The cluster time at proposal, which measures durations. */
   readonly clusterTimeMs: number
@@ -51,19 +54,23 @@ export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 
 type Definition<Rows, Body, Value, Stored> = {
   /**
-   * The feature level that introduced the command. The primary accepts the command only once the cluster has that
-   * level, because a voter must halt at a kind that it does not know. A new command takes its release's level.
+   * The feature level that introduced the command. The primary accepts the command only once the cluster has
+   * that level, because a voter must halt at a kind that it does not know. A new command takes its release's
+   * level.
    */
   readonly level: number
-  /** The schema of the body. Never widen it after a release, or old and new voters would disagree; add a new kind. */
+  /**
+   * The schema of the body. Never widen it after a release, or old and new voters would disagree; add a new
+   * kind.
+   */
   readonly body: z.ZodType<Body>
   /** Validates the result at the proposer, which may have received it over the network. */
   readonly result?: z.ZodType
   /** Changes the rows on every voter. It must be deterministic: no clock, no randomness and no I/O. */
   readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
   /**
-   * Set to keep the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands are retried only by
-   * nodes, for a minute.
+   * Set to keep the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands are
+   * retried only by nodes, for a minute.
    */
   readonly isRepeatableForDay?: true
   /**
@@ -73,14 +80,19 @@ type Definition<Rows, Body, Value, Stored> = {
   audit?(rows: NoInfer<Rows>, body: NoInfer<Body>): Describe
   /** Returns who has asked for the command, if it belongs to a job that outlasts their request. */
   author?(body: NoInfer<Body>): string
-  /** Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`. */
+  /**
+   * Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`.
+   */
   isHousekeeping?(body: Body): boolean
   /**
-   * Recomputes the result of a retried command from the tables, so that it need not be stored. Returns null if the command
-   * is new.
+   * Recomputes the result of a retried command from the tables, so that it need not be stored. Returns null
+   * if the command is new.
    */
   derive?(rows: Rows, body: Body): NoInfer<Value> | null
-  /** Shrinks a result for storage by dropping what `restore` can rebuild. Every voter stores 24 hours of results. */
+  /**
+   * Shrinks a result for storage by dropping what `restore` can rebuild. Every voter stores 24 hours of
+   * results.
+   */
   shrink?(value: NoInfer<Value>): Stored
   /** Rebuilds a result from the output of `shrink`. Returns null if the rows that it needs are gone. */
   restore?(rows: Rows, stored: Stored, body: Body): NoInfer<Value> | null
@@ -96,7 +108,10 @@ export type AnyCommand<Rows = never> = Omit<CommandDefinition<Rows, never, unkno
   readonly body: z.ZodType<object>
 }
 
-/** Defines a command of the replicated state machine. List it in a module's `commands`, and run it with `log.propose`. */
+/**
+ * Defines a command of the replicated state machine. List it in a module's `commands`, and run it with
+ * `log.propose`.
+ */
 export function command<const Kind extends string, Rows, Body extends object, Value, Stored extends object>(
   kind: Kind,
   definition: Definition<Rows, Body, Value, Stored>,
@@ -105,8 +120,8 @@ export function command<const Kind extends string, Rows, Body extends object, Va
 }
 
 /**
- * Runs before a new command is applied. It may return a function, which gets the result in the same transaction if the
- * command has succeeded. Both must be deterministic.
+ * Runs before a new command is applied. It may return a function, which gets the result in the same
+ * transaction if the command has succeeded. Both must be deterministic.
  */
 export type Observer<Rows = never> = (
   rows: Rows,
@@ -117,7 +132,10 @@ export type Observer<Rows = never> = (
 export type CommandChecks = {
   /** Returns an error if the command is malformed or above the cluster's feature level, otherwise null. */
   refusal(command: Command): SoukError | null
-  /** Returns the stored result of a duplicate command, or null if the command is new or its result has expired. */
+  /**
+   * Returns the stored result of a duplicate command, or null if the command is new or its result has
+   * expired.
+   */
   storedResult(command: Pick<Command, 'id' | 'body'>): CommandResult | null
 }
 

@@ -5,13 +5,16 @@ import type { MemberProgress } from '../raft/types.ts'
 import { productionLimits, type Limits } from './limits.ts'
 import type { LogStore } from './store.ts'
 
-/** The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying it. */
+/**
+ * The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying
+ * it.
+ */
 export const logSizeBytesMax = 32 * 1024 * 1024
 /** The maximum number of log entries kept for a lagging member or for one that is downloading a snapshot. */
 export const retainedEntriesMax = 200_000
 /**
- * The maximum size of the log entries kept for a lagging member. Beyond it the member gets a snapshot, so that it cannot
- * fill other members' disks.
+ * The maximum size of the log entries kept for a lagging member. Beyond it the member gets a snapshot, so
+ * that it cannot fill other members' disks.
  */
 export const retainedSizeBytesMax = 256 * 1024 * 1024
 /** The maximum number of bytes that one compaction deletes. */
@@ -24,11 +27,13 @@ export type LogExtent = {
   readonly lastIndex: LogIndex
   readonly appliedIndex: LogIndex
   readonly sizeBytes: number
-  /** The log indexes from which lagging members will resume replication. They still need all later entries. */
+  /**
+   * The log indexes from which lagging members will resume replication. They still need all later entries.
+   */
   readonly needed: readonly LogIndex[]
   /**
-   * Entries through this index are compacted regardless of the log's size, because they hold erased personal data
-   * or damage, or must not be replayed.
+   * Entries through this index are compacted regardless of the log's size, because they hold erased personal
+   * data or damage, or must not be replayed.
    */
   readonly erasedIndex: LogIndex
 }
@@ -52,8 +57,8 @@ export function compactionIndex(extent: LogExtent, limits = productionLimits): L
 }
 
 /**
- * Returns the entry through which to compact now, or null. `oldestRead` is the oldest index from which a snapshot
- * download or a backup continues.
+ * Returns the entry through which to compact now, or null. `oldestRead` is the oldest index from which a
+ * snapshot download or a backup continues.
  */
 export function planCompaction(
   { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex; replayBarrier(): LogIndex } },

@@ -12,7 +12,10 @@ export type CompactorOptions = {
   readonly limits: Limits
   readonly logger: Logger
   readonly stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
-  /** Returns the oldest index from which a snapshot download or a backup continues, or null. Compaction keeps the entries after it. */
+  /**
+   * Returns the oldest index from which a snapshot download or a backup continues, or null. Compaction keeps
+   * the entries after it.
+   */
   readonly oldestRead: () => LogIndex | null
   /** Called when a database cannot be written. The node must stop serving and exit with an error. */
   readonly fatal: (error: unknown) => void
@@ -22,7 +25,10 @@ export type CompactorOptions = {
 export class Compactor {
   readonly #options: CompactorOptions
   readonly #onFlushed: () => void
-  /** The applied index that survives a power failure. A snapshot replaces the object, so a pending fsync can't change it. */
+  /**
+   * The applied index that survives a power failure. A snapshot replaces the object, so a pending fsync can't
+   * change it.
+   */
   #durable = { index: 0 }
   #isFlushing = false
 
@@ -45,8 +51,8 @@ export class Compactor {
     if (!isDurable) return this.#flushRows(index)
     if (stores.log.pendingRestart() !== null) return
     ignoreDiskFull(logger, 'log compaction is postponed', () =>
-      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the same `config`.
-      // No fsync is needed: a power failure only brings the entries back.
+      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the
+      // same `config`. No fsync is needed: a power failure only brings the entries back.
       stores.log.compact(through.index, through.term, config, { isFlushed: false }),
     )
   }

@@ -3,18 +3,21 @@ import type { CommandId, LogIndex } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 
 /**
- * A command's result is kept for this many log entries, so that a retry is recognized as a duplicate. That is two minutes
- * at 1,600 entries per second, and nodes retry for one minute.
+ * A command's result is kept for this many log entries, so that a retry is recognized as a duplicate. That is
+ * two minutes at 1,600 entries per second, and nodes retry for one minute.
  */
 const entriesMax = 200_000
 /** The maximum number of command results kept for 24 hours: 100 per second all day, which takes 2 GB. */
 const dayRowsMax = 10_000_000
-/** Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands fast. */
+/**
+ * Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands
+ * fast.
+ */
 const pruneRowsMax = 8
 
 /**
- * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index (`command_results`) or
- * cluster time (`idempotency_results`), so all voters delete the same rows.
+ * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index
+ * (`command_results`) or cluster time (`idempotency_results`), so all voters delete the same rows.
  */
 export class DeduplicationTable {
   readonly #connection: Connection
@@ -38,7 +41,10 @@ export class DeduplicationTable {
     this.#connection.run('DELETE FROM command_results WHERE "index" <= ?', index - entriesMax)
   }
 
-  /** Returns whether table `idempotency_results` has room for another row. Its first and last row numbers give its size. */
+  /**
+   * Returns whether table `idempotency_results` has room for another row. Its first and last row numbers give
+   * its size.
+   */
   hasDayCapacity(clusterTimeMs: number): boolean {
     const sql =
       'SELECT number, cluster_time_ms AS clusterTimeMs FROM idempotency_results ORDER BY number LIMIT 1'

@@ -17,12 +17,15 @@ import { RaftSender, partitionAppends } from './sender.ts'
 import { hasWrites } from './store.ts'
 import { Ticker, toRaftTiming } from './ticks.ts'
 
-/** The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals rejected. */
+/**
+ * The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals
+ * rejected.
+ */
 const inboxInputsMax = 20_000
 
 /**
- * How a node waits at the failed entry `index`. A `haltReason` means that another voter has applied the entry, so
- * this node leaves its users to the others.
+ * How a node waits at the failed entry `index`. A `haltReason` means that another voter has applied the
+ * entry, so this node leaves its users to the others.
  */
 export type Block = {
   readonly index: LogIndex
@@ -33,7 +36,10 @@ export type Block = {
 
 type RaftDriverOptions = Environment & CompactorOptions & { transport: Transport; applier: StateMachine }
 
-/** Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and applies. */
+/**
+ * Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and
+ * applies.
+ */
 export class RaftDriver {
   /** Emitted for each applied batch, in log order. */
   readonly applied = new Emitter<[batch: readonly AppliedEntry[]]>()
@@ -99,7 +105,8 @@ export class RaftDriver {
     this.#raft = this.#coreFromDisk()
     stores.shop.replaced.on((by) => {
       if (by !== 'full') return
-      // Reload the applied index after a snapshot install, or the entries in the snapshot would be applied again.
+      // Reload the applied index after a snapshot install, or the entries in the snapshot would be applied
+      // again.
       this.#applier.reload()
       this.#isRepairing = stores.shop.diverged() !== null
     })
@@ -114,12 +121,16 @@ export class RaftDriver {
       random: () => random.next(),
       log: stores.log,
       hardState: stores.log.hardState(),
-      // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of the log.
+      // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of
+      // the log.
       committedIndex: this.#commitIndex,
     })
   }
 
-  /** Schedules a cycle, so that entries known to be committed are applied after a restart without waiting for a message. */
+  /**
+   * Schedules a cycle, so that entries known to be committed are applied after a restart without waiting for
+   * a message.
+   */
   wakeUp(): void {
     this.#cycleTask.schedule()
   }
@@ -181,7 +192,10 @@ export class RaftDriver {
     return this.#fullDisk.error
   }
 
-  /** Returns whether this node is primary with a valid lease. It reads the clock, because a timer could fire late. */
+  /**
+   * Returns whether this node is primary with a valid lease. It reads the clock, because a timer could fire
+   * late.
+   */
   isPrimary(): boolean {
     return this.leaseRemainingMs() > 0
   }
@@ -215,12 +229,18 @@ export class RaftDriver {
     return this.#waiters.proposals.request((ref) => this.input({ kind: 'change-config', ref, config }))
   }
 
-  /** Returns the index that a linearizable read must wait for (ReadIndex, dissertation 6.4). @throws `no-primary` */
+  /**
+   * Returns the index that a linearizable read must wait for (ReadIndex, dissertation 6.4).
+   * @throws `no-primary`
+   */
   readIndex(): Promise<LogIndex> {
     return this.#waiters.reads.request((ref) => this.input({ kind: 'read', ref }))
   }
 
-  /** Transfers the primary role to `to`, or to the best voter if null. Resolves to whether the transfer succeeded. */
+  /**
+   * Transfers the primary role to `to`, or to the best voter if null. Resolves to whether the transfer
+   * succeeded.
+   */
   async transfer(to: MemberId | null): Promise<boolean> {
     const { term } = this.#raft
     const isDone = await this.#waiters.transfers.request((ref) => this.input({ kind: 'transfer', ref, to }))
@@ -267,9 +287,9 @@ export class RaftDriver {
   }
 
   /**
-   * Tells the Raft core whether this node may campaign. It may not while it needs a snapshot, has halted, or has stopped
-   * applying the log, but it still votes and acknowledges. A primary in that state first attempts a transfer, then steps
-   * down.
+   * Tells the Raft core whether this node may campaign. It may not while it needs a snapshot, has halted, or
+   * has stopped applying the log, but it still votes and acknowledges. A primary in that state first attempts
+   * a transfer, then steps down.
    */
   #updateCanLead(): void {
     const isApplying = !this.lacksState() && this.#applier.halted === null
@@ -285,8 +305,8 @@ export class RaftDriver {
   }
 
   /**
-   * Runs one cycle: steps the core with all queued inputs, performs the effects, and applies one batch. Inputs that arrive
-   * during the fsync are batched for the next cycle.
+   * Runs one cycle: steps the core with all queued inputs, performs the effects, and applies one batch.
+   * Inputs that arrive during the fsync are batched for the next cycle.
    */
   async #runCycle(): Promise<void> {
     if (this.#stopped) return
@@ -315,8 +335,8 @@ export class RaftDriver {
   }
 
   /**
-   * Writes and fsyncs the log entries, term and vote from one Raft step. If it returns false, as on a full disk, the step's
-   * remaining messages must not be sent.
+   * Writes and fsyncs the log entries, term and vote from one Raft step. If it returns false, as on a full
+   * disk, the step's remaining messages must not be sent.
    */
   async #persist(effects: RaftEffects, sentThrough: LogIndex): Promise<boolean> {
     const { metrics, clock, stores } = this.#options
@@ -332,11 +352,15 @@ export class RaftDriver {
     metrics.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
     this.#fullDisk.recordSuccess()
     const last = effects.append.at(-1)
-    // Check that the log still has the appended entries: a snapshot install may have reset it during the fsync.
+    // Check that the log still has the appended entries: a snapshot install may have reset it during the
+    // fsync.
     return !this.#stopped && (last === undefined || stores.log.covers(last))
   }
 
-  /** Waits for `log.db`. Heartbeats continue meanwhile, so that a slow disk costs neither the lease nor an election. */
+  /**
+   * Waits for `log.db`. Heartbeats continue meanwhile, so that a slow disk costs neither the lease nor an
+   * election.
+   */
   async #waitForDisk(disk: Promise<void>, isTermDurable: boolean): Promise<void> {
     const { clock } = this.#options
     const send = (): void => {
@@ -349,8 +373,8 @@ export class RaftDriver {
   }
 
   /**
-   * Rebuilds the core from disk after a failed write, as after a crash. Entries up to `sentThrough` were already sent, so
-   * they may still commit on other nodes.
+   * Rebuilds the core from disk after a failed write, as after a crash. Entries up to `sentThrough` were
+   * already sent, so they may still commit on other nodes.
    */
   #rollBack(effects: RaftEffects, error: SoukError, sentThrough: LogIndex): void {
     const { logger, transport, metrics } = this.#options
@@ -362,8 +386,8 @@ export class RaftDriver {
       metrics.add('log_disk_full_total')
       logger.error({ role: former.role, successor }, 'the disk is full; log writes are paused')
     }
-    // If this node was primary, tell the best other voter to campaign at once. That is safe, because rebuilding the Raft
-    // core gave up this node's lease.
+    // If this node was primary, tell the best other voter to campaign at once. That is safe, because
+    // rebuilding the Raft core gave up this node's lease.
     if (successor !== null && former.term === this.#raft.term)
       transport.send(successor, { kind: 'timeout-now', term: former.term })
     this.#waiters.rollBack(effects, error, sentThrough)
@@ -371,7 +395,8 @@ export class RaftDriver {
 
   /** With `hasTick`, a heartbeat among the messages may be the periodic one, which must not be held back. */
   async #perform(effects: RaftEffects, hasTick = false): Promise<void> {
-    // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation 10.2.1).
+    // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation
+    // 10.2.1).
     const isPrimary = this.#raft.role === 'primary' && effects.hardState === null
     const [early, late] = isPrimary ? partitionAppends(effects.messages) : [[], effects.messages]
     const sentThrough = this.#sender.sendAppends(early)
@@ -386,13 +411,16 @@ export class RaftDriver {
     await this.#perform(this.#raft.step([persisted], this.#options.clock.monotonicMs()))
   }
 
-  /** Returns whether the log was compacted past the applied index, so that only a full snapshot can catch up. */
+  /**
+   * Returns whether the log was compacted past the applied index, so that only a full snapshot can catch up.
+   */
   lacksState(): boolean {
     return this.#applier.applied.index < this.#options.stores.log.snapshotIndex()
   }
 
   #apply(): void {
-    // A non-voter gets the catalog by gossip. Also applying its old log entries would apply catalog versions twice.
+    // A non-voter gets the catalog by gossip. Also applying its old log entries would apply catalog versions
+    // twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
     const { clock, metrics, stores } = this.#options
     const restart = stores.shop.pendingRestart()

@@ -1,12 +1,14 @@
 /**
- * The cluster's feature level selects the commands and rules that are in effect, like Kafka's metadata version
- * and CockroachDB's cluster version. See docs/upgrading.md.
+ * The cluster's feature level selects the commands and rules that are in effect, like Kafka's metadata
+ * version and CockroachDB's cluster version. See docs/upgrading.md.
  */
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 
-/** A command, a query or a change of a rule. `level` is the feature level of the release that introduced it. */
+/**
+ * A command, a query or a change of a rule. `level` is the feature level of the release that introduced it.
+ */
 export type Feature = { readonly level: number }
 
 /** Validates the version of a release, such as `1.0.0`. */

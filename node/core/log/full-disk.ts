@@ -7,12 +7,16 @@ import type { RaftInput } from '../raft/types.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import type { LogStore } from './store.ts'
 
-/** The maximum delay between attempts to write to a full disk. Each failed write forces a reload of the log. */
+/**
+ * The maximum delay between attempts to write to a full disk. Each failed write forces a reload of the log.
+ */
 const retryDelayMaxMs = 4_000
 /** The delay before applying is retried. Each failed attempt applies and rolls back a whole batch. */
 const applyRetryDelayMs = 500
 
-/** Handles a full disk for the Raft driver: filters the inputs of the core, and retries writes with backoff. */
+/**
+ * Handles a full disk for the Raft driver: filters the inputs of the core, and retries writes with backoff.
+ */
 export class DiskFullGuard {
   readonly #ports: { log: LogStore; clock: Clock; logger: Logger }
   readonly #backoff: { minMs: number; maxMs: number }
@@ -22,9 +26,9 @@ export class DiskFullGuard {
   #isApplyBlocked = false
 
   /**
-   * `electionTimeoutMs`, the maximum election timeout, is the shortest pause after a failed write. The failure resets the
-   * Raft core, which forgets the last heartbeat, so this node must not vote until the primary's lease has expired (Raft
-   * dissertation, 6.4.1).
+   * `electionTimeoutMs`, the maximum election timeout, is the shortest pause after a failed write. The
+   * failure resets the Raft core, which forgets the last heartbeat, so this node must not vote until the
+   * primary's lease has expired (Raft dissertation, 6.4.1).
    */
   constructor(ports: { log: LogStore; clock: Clock; logger: Logger }, electionTimeoutMs: number) {
     this.#ports = ports
@@ -58,7 +62,9 @@ export class DiskFullGuard {
     }
   }
 
-  /** Records a log write that failed on a full disk. Returns true if the disk was considered usable until now. */
+  /**
+   * Records a log write that failed on a full disk. Returns true if the disk was considered usable until now.
+   */
   recordFailure(error: SoukError): boolean {
     const isFirstFailure = this.#error === null
     this.#error = error
@@ -72,8 +78,8 @@ export class DiskFullGuard {
   }
 
   /**
-   * Returns the inputs that the core may process, after probing the disk if due. While the disk is full, inputs that need a
-   * write are removed: messages are dropped (Raft retransmits) and proposals are rejected.
+   * Returns the inputs that the core may process, after probing the disk if due. While the disk is full,
+   * inputs that need a write are removed: messages are dropped (Raft retransmits) and proposals are rejected.
    */
   admit(
     inputs: RaftInput[],
@@ -128,7 +134,10 @@ function needsNoWrite(input: RaftInput, term: Term): boolean {
   }
 }
 
-/** Returns the responsive voter with the highest match index, or null if there is none or this node is not primary. */
+/**
+ * Returns the responsive voter with the highest match index, or null if there is none or this node is not
+ * primary.
+ */
 export function chooseSuccessor(raft: Raft): MemberId | null {
   if (raft.role !== 'primary') return null
   let best: { id: MemberId; matchIndex: number } | null = null

@@ -6,7 +6,10 @@ export type Incarnation = {
   readonly starts: number
   /** Random, so that a run from a copy of the directory differs even if `starts` is equal. */
   readonly id: IncarnationId
-  /** A counter that grows while the node writes, so that a copy of the directory taken during the run has a lower value. */
+  /**
+   * A counter that grows while the node writes, so that a copy of the directory taken during the run has a
+   * lower value.
+   */
   readonly age: number
 }
 

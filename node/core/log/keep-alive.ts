@@ -4,12 +4,18 @@ import { isMajority } from '../raft/quorum.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { RaftEffects, RaftInput } from '../raft/types.ts'
 
-/** How long heartbeats continue during one wait for the disk. A primary whose disk hangs for longer is replaced. */
+/**
+ * How long heartbeats continue during one wait for the disk. A primary whose disk hangs for longer is
+ * replaced.
+ */
 const keepAliveMsMax = 5_000
 /** A primary transfers its role once a majority has waited this long for its disk, in consecutive writes. */
 const lagMsMax = 30_000
 
-/** Returns whether processing `input` leaves the member's term, its vote and its trust in its peers as they are. */
+/**
+ * Returns whether processing `input` leaves the member's term, its vote and its trust in its peers as they
+ * are.
+ */
 function isRoutine(input: RaftInput, raft: Raft): boolean {
   if (input.kind !== 'message') return input.kind !== 'peer-gone' && input.kind !== 'snapshot-installed'
   const { kind, term } = input.message
@@ -18,9 +24,9 @@ function isRoutine(input: RaftInput, raft: Raft): boolean {
 }
 
 /**
- * Returns the heartbeats, or the reply to one, that a member with a durable term may send before it processes `inbox`.
- * They acknowledge no entry. A reply promises not to vote for a while. The member keeps that promise, because the
- * primary's message stays in the inbox, and nothing before it can lead to a vote.
+ * Returns the heartbeats, or the reply to one, that a member with a durable term may send before it processes
+ * `inbox`. They acknowledge no entry. A reply promises not to vote for a while. The member keeps that
+ * promise, because the primary's message stays in the inbox, and nothing before it can lead to a vote.
  */
 export function keepAliveMessages(
   raft: Raft,
@@ -35,8 +41,8 @@ export function keepAliveMessages(
   if (last?.kind !== 'message' || (last.message.kind !== 'heartbeat' && last.message.kind !== 'append'))
     return []
   const { term, round } = last.message
-  // Rejecting index 0 only acknowledges the round. After a `heartbeat-reply`, the primary would take the appends that wait
-  // for this disk as lost, and send them again.
+  // Rejecting index 0 only acknowledges the round. After a `heartbeat-reply`, the primary would take the
+  // appends that wait for this disk as lost, and send them again.
   const rejection = { ok: false, matchIndex: 0, conflictIndex: 0, conflictTerm: 0 }
   return [{ to: last.from, message: { kind: 'append-reply', term, ...rejection, round } }]
 }
@@ -58,7 +64,10 @@ type KeepAliveOptions = Pick<Environment, 'clock' | 'nodeConfig' | 'logger'> & {
   readonly transfer: () => Promise<boolean>
 }
 
-/** Keeps a slow disk from costing an election, but moves the primary role away from a disk that stays the slowest. */
+/**
+ * Keeps a slow disk from costing an election, but moves the primary role away from a disk that stays the
+ * slowest.
+ */
 export class KeepAlive {
   readonly #options: KeepAliveOptions
   /** How long the primary's disk has lagged behind a majority, over consecutive waits. */
@@ -74,7 +83,10 @@ export class KeepAlive {
     return this.#isHung
   }
 
-  /** Calls `send` twice per heartbeat interval until `disk` settles, up to `keepAliveMsMax`. Returns whether it did. */
+  /**
+   * Calls `send` twice per heartbeat interval until `disk` settles, up to `keepAliveMsMax`. Returns whether
+   * it did.
+   */
   async during(disk: Promise<void>, send: () => void): Promise<boolean> {
     const { clock, nodeConfig, raft, inbox } = this.#options
     const intervalMs = nodeConfig.heartbeatMs / 2

@@ -1,4 +1,7 @@
-/** The log is compacted above this many entries. Retaining them lets a lagging member catch up without a snapshot. */
+/**
+ * The log is compacted above this many entries. Retaining them lets a lagging member catch up without a
+ * snapshot.
+ */
 export const logEntriesMax = 20_000
 /** The maximum number of entries that one compaction deletes. Deleting rows blocks the event loop. */
 export const stepEntriesMax = 1_000
@@ -7,7 +10,10 @@ export const stepEntriesMax = 1_000
 export const productionLimits = {
   logEntriesMax,
   logStepEntriesMax: stepEntriesMax,
-  /** The size of a snapshot chunk. Far below the frame limit, so that other messages don't wait long behind one. */
+  /**
+   * The size of a snapshot chunk. Far below the frame limit, so that other messages don't wait long behind
+   * one.
+   */
   snapshotChunkSizeBytes: 512 * 1024,
 }
 

@@ -1,4 +1,7 @@
-/** The one row of the table `node`. It has a checksum, because a node with a wrong term or vote could elect a second primary. */
+/**
+ * The one row of the table `node`. It has a checksum, because a node with a wrong term or vote could elect a
+ * second primary.
+ */
 
 import { crc32 } from 'node:zlib'
 import { CorruptDatabaseError } from '../../util/errors.ts'
@@ -56,7 +59,10 @@ export function createNode(connection: Connection, memberId: MemberId, privateKe
   })
 }
 
-/** Returns the row. @throws CorruptDatabaseError, after reporting it */
+/**
+ * Returns the row.
+ * @throws CorruptDatabaseError, after reporting it
+ */
 export function readNode(connection: Connection): NodeRow {
   const row = connection.one<NodeRow & { crc: number }>('SELECT * FROM node')
   if (row !== undefined && computeCrc(row) === row.crc) return row
@@ -68,7 +74,10 @@ export function readNode(connection: Connection): NodeRow {
   throw failure
 }
 
-/** Changes some columns. It verifies the others, so that damage never gets a valid checksum. Throws like `readNode`. */
+/**
+ * Changes some columns. It verifies the others, so that damage never gets a valid checksum. Throws like
+ * `readNode`.
+ */
 export function updateNode(connection: Connection, changes: Partial<NodeRow>): void {
   write(connection, { ...readNode(connection), ...changes })
 }

@@ -16,12 +16,15 @@ export const commandResultSchema = z.discriminatedUnion('ok', [
 /** The value or error that a command produced. */
 export type CommandResult = z.infer<typeof commandResultSchema>
 
-/** A report from a command to listeners on the node that applied it. Unlike the result, it is neither stored nor sent. */
+/**
+ * A report from a command to listeners on the node that applied it. Unlike the result, it is neither stored
+ * nor sent.
+ */
 export type Effect = { readonly type: unknown; readonly data: unknown }
 
 /**
- * Defines a type of effect: a local notification from an applied command. The returned function creates one to pass to
- * `succeeded`, and also identifies the type in `collectEffects`.
+ * Defines a type of effect: a local notification from an applied command. The returned function creates one
+ * to pass to `succeeded`, and also identifies the type in `collectEffects`.
  */
 export function effect<Data = void>(): (data: Data) => Effect {
   const type = (data: Data): Effect => ({ type, data })
@@ -57,12 +60,17 @@ export function staleRevision(revision: number): ApplyOutcome<never> {
   return failed('precondition-failed', staleRevisionMessage, { revision })
 }
 
-/** Returns the outcome of a command that threw. The message is fixed, because exception texts vary between runtimes. */
+/**
+ * Returns the outcome of a command that threw. The message is fixed, because exception texts vary between
+ * runtimes.
+ */
 export function notApplicable(): ApplyOutcome {
   return failed('conflict', 'the change can’t be made: it contradicts what is stored')
 }
 
-/** The last instant with a four-digit year. Clamping to it keeps a wrong clock from making a command throw. */
+/**
+ * The last instant with a four-digit year. Clamping to it keeps a wrong clock from making a command throw.
+ */
 const instantMaxMs = 253_402_300_799_999
 
 /** Formats a command's timestamp as RFC 3339 in UTC, with milliseconds. */

@@ -74,8 +74,9 @@ export class RaftWaiters {
   }
 
   /**
-   * Fails the waiters after a Raft step hit a full disk. Proposals up to `sentThrough` were replicated and may still
-   * commit, so their outcome is unknown. All reads and transfers fail, because the Raft core was rebuilt from disk.
+   * Fails the waiters after a Raft step hit a full disk. Proposals up to `sentThrough` were replicated and
+   * may still commit, so their outcome is unknown. All reads and transfers fail, because the Raft core was
+   * rebuilt from disk.
    */
   rollBack(effects: RaftEffects, error: SoukError, sentThrough: LogIndex): void {
     for (const result of effects.proposals) {

@@ -1,7 +1,10 @@
 import type { CancelTimer, Clock } from '../../util/clock.ts'
 import type { RaftInput } from '../raft/types.ts'
 
-/** The longest that a proposal is held back. Where a commit takes longer, as between distant zones, batches overlap. */
+/**
+ * The longest that a proposal is held back. Where a commit takes longer, as between distant zones, batches
+ * overlap.
+ */
 export const holdMaxMs = 20
 
 type BatcherOptions = {
@@ -12,8 +15,8 @@ type BatcherOptions = {
 }
 
 /**
- * Holds proposals back while earlier entries are being replicated, and then submits them together (Nagle's algorithm). A
- * batch shares its messages, fsyncs and transactions. A proposal to an idle log is not delayed.
+ * Holds proposals back while earlier entries are being replicated, and then submits them together (Nagle's
+ * algorithm). A batch shares its messages, fsyncs and transactions. A proposal to an idle log is not delayed.
  */
 export class ProposalBatcher {
   readonly #options: BatcherOptions

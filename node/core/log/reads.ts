@@ -18,7 +18,10 @@ import type { LogRows } from './rows.ts'
 const queryAttemptTimeoutMs = 700
 /** The default timeout of a query, and the longest that one attempt can still succeed. */
 const queryTimeoutMs = 3_000
-/** The longest that a live voter takes for a report: it waits for the read index, applies it, and runs the report. */
+/**
+ * The longest that a live voter takes for a report: it waits for the read index, applies it, and runs the
+ * report.
+ */
 const reportResponseTimeoutMs = 2 * queryTimeoutMs + reportTimeoutMs
 
 /** One kind of read of the data that only voters hold. */
@@ -43,7 +46,10 @@ export type QueryOptions = {
   /** False for a stale read. Otherwise the query is linearizable. */
   readonly isLinearizable?: boolean
   readonly timeoutMs?: number
-  /** Whether the handler runs a report. The query then avoids the primary, and `timeoutMs` only limits when an attempt can begin. */
+  /**
+   * Whether the handler runs a report. The query then avoids the primary, and `timeoutMs` only limits when an
+   * attempt can begin.
+   */
   readonly isReport?: boolean
 }
 
@@ -77,7 +83,10 @@ type PrimaryWatch = {
   whilePrimary: <T>(primary: MemberId, response: Promise<T>) => Promise<T>
 }
 
-/** Sends and serves queries for data that only voters hold. Linearizable reads use ReadIndex, never the lease alone. */
+/**
+ * Sends and serves queries for data that only voters hold. Linearizable reads use ReadIndex, never the lease
+ * alone.
+ */
 export class VoterReads {
   readonly #options: LogClientOptions
   readonly #primary: PrimaryWatch
@@ -170,8 +179,9 @@ export class VoterReads {
   }
 
   /**
-   * Returns how long this voter waits for a read index, and then to apply it, for a report or for another node. A secondary
-   * gives up early: the primary can serve the query instead, and meanwhile the wait delays a report or holds a slot of a link.
+   * Returns how long this voter waits for a read index, and then to apply it, for a report or for another
+   * node. A secondary gives up early: the primary can serve the query instead, and meanwhile the wait delays
+   * a report or holds a slot of a link.
    */
   #waitMs(): number {
     return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs
@@ -190,7 +200,8 @@ export class VoterReads {
     const { selfId, failureDetector } = this.#options
     const voters = this.#options.primaryTracker.voters()
     if (attempt === 0 && voters.includes(selfId)) return selfId
-    // Every second attempt goes to the primary, because another voter may have failed without being detected yet.
+    // Every second attempt goes to the primary, because another voter may have failed without being detected
+    // yet.
     const primary = this.#options.primaryTracker.primary()?.id
     if (attempt % 2 === 1 && primary !== undefined && voters.includes(primary)) return primary
     const live = voters.filter((voter) => failureDetector.alive(voter))
@@ -226,8 +237,8 @@ export class VoterReads {
   }
 
   /**
-   * Serves a query from this node's rows. With `isLinearizable`, it first waits until the read index is applied.
-   * `onReady` is called when the waits are over and the handler begins.
+   * Serves a query from this node's rows. With `isLinearizable`, it first waits until the read index is
+   * applied. `onReady` is called when the waits are over and the handler begins.
    */
   async queryLocally(
     message: VoterQuery,
@@ -260,7 +271,10 @@ export class VoterReads {
     return index
   }
 
-  /** Waits until this node has applied the log through `index`. @throws `behind` on timeout. */
+  /**
+   * Waits until this node has applied the log through `index`.
+   * @throws `behind` on timeout.
+   */
   async waitApplied(index: LogIndex, timeoutMs: number): Promise<void> {
     if (await this.#applied.reached(index, timeoutMs)) return
     const why = 'this node has not applied the newest log entries yet'

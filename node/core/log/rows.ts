@@ -20,7 +20,9 @@ type SkippedEntry = {
   readonly kind: string
   /** The calendar's time then. */
   readonly atMs: number
-  /** Whether an entry of its kind was skipped in the hour before, as when a job keeps retrying its command. */
+  /**
+   * Whether an entry of its kind was skipped in the hour before, as when a job keeps retrying its command.
+   */
   readonly isRepeat: boolean
 }
 /** A voter that fails at an older entry than these needs a snapshot. */
@@ -52,7 +54,10 @@ export class LogRows {
     this.connection.flush()
   }
 
-  /** Resolves once the applied rows are durable. Await it before log compaction deletes the entries that could redo them. */
+  /**
+   * Resolves once the applied rows are durable. Await it before log compaction deletes the entries that could
+   * redo them.
+   */
   async flushed(): Promise<void> {
     await this.connection.flushed()
   }
@@ -78,7 +83,10 @@ export class LogRows {
     this.meta.set('applied', { index, term, config })
   }
 
-  /** Returns the index and time of the last applied command that was not the cluster's own housekeeping, or zeros. */
+  /**
+   * Returns the index and time of the last applied command that was not the cluster's own housekeeping, or
+   * zeros.
+   */
   lastChange(): { readonly index: LogIndex; readonly atMs: number } {
     return this.meta.get('last_change', { index: 0, atMs: 0 })
   }
@@ -92,7 +100,9 @@ export class LogRows {
     return this.meta.get<ClusterLevel | null>('cluster_level', null)
   }
 
-  /** Returns whether a command or a change of a rule is in effect. All voters switch at the same log entry. */
+  /**
+   * Returns whether a command or a change of a rule is in effect. All voters switch at the same log entry.
+   */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.clusterLevel())
   }
@@ -126,7 +136,10 @@ export class LogRows {
     this.meta.delete('applied')
   }
 
-  /** Returns how this node receives changes: from the log (voters and learners) or by broadcast (all other members). */
+  /**
+   * Returns how this node receives changes: from the log (voters and learners) or by broadcast (all other
+   * members).
+   */
   replicationMode(): 'log' | 'broadcast' {
     return this.meta.get<'log' | 'broadcast'>('replication_mode', 'broadcast')
   }
@@ -144,7 +157,9 @@ export class LogRows {
     this.meta.set('diverged', reason)
   }
 
-  /** Returns the persisted cluster time (the replicated clock by which rows expire), or 0 if there is none. */
+  /**
+   * Returns the persisted cluster time (the replicated clock by which rows expire), or 0 if there is none.
+   */
   clusterTimeMs(): number {
     return this.meta.get('cluster_time_ms', 0)
   }

@@ -1,6 +1,9 @@
 import type { Schema } from '../sqlite/open.ts'
 
-/** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations (runs of a node). */
+/**
+ * The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations (runs of a
+ * node).
+ */
 export const logSchema: Schema = {
   title: 'log.db',
   applicationId: 0x536f756b, // "Souk"

@@ -24,8 +24,8 @@ export function partitionAppends(messages: RaftEffects['messages']): [Outgoing[]
 }
 
 /**
- * Sends Raft messages. A heartbeat that only announces a new commit index is held until the driver's next cycle, because an
- * append in that cycle may announce it anyway.
+ * Sends Raft messages. A heartbeat that only announces a new commit index is held until the driver's next
+ * cycle, because an append in that cycle may announce it anyway.
  */
 export class RaftSender {
   readonly #transport: Transport
@@ -35,7 +35,9 @@ export class RaftSender {
     this.#transport = transport
   }
 
-  /** Whether heartbeats are being held back. If so, the Raft driver must run another cycle soon to send them. */
+  /**
+   * Whether heartbeats are being held back. If so, the Raft driver must run another cycle soon to send them.
+   */
   get hasDeferred(): boolean {
     return this.#deferred.length > 0
   }
@@ -51,8 +53,8 @@ export class RaftSender {
   }
 
   /**
-   * Sends the primary's appends before its own write, so that all disks write in parallel (dissertation 10.2.1). Returns
-   * the highest index sent, or 0.
+   * Sends the primary's appends before its own write, so that all disks write in parallel (dissertation
+   * 10.2.1). Returns the highest index sent, or 0.
    */
   sendAppends(appends: RaftEffects['messages']): LogIndex {
     this.send(appends, false)
@@ -66,7 +68,8 @@ export class RaftSender {
   send(messages: RaftEffects['messages'], defersHeartbeats: boolean): void {
     const receivers = new Set<MemberId>()
     for (const outgoing of messages) {
-      // Raft takes the append as lost. The compactor then drops the entry, so that the member gets a snapshot.
+      // Raft takes the append as lost. The compactor then drops the entry, so that the member gets a
+      // snapshot.
       if (outgoing.message.kind === 'append' && outgoing.message.entries.some(isDamaged)) continue
       if (defersHeartbeats && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
       else {

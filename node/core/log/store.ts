@@ -20,13 +20,14 @@ export type Identity = {
 }
 
 /**
- * The size of `log.db` is measured again after this many appended bytes. In between it is estimated, because it is needed
- * after every applied batch and querying SQLite is expensive.
+ * The size of `log.db` is measured again after this many appended bytes. In between it is estimated, because
+ * it is needed after every applied batch and querying SQLite is expensive.
  */
 const measureAfterBytes = 256 * 1024
 /**
- * How many of its own incarnations (runs) a node remembers: one restart per minute for a week, at 60 bytes each. If a peer
- * knows only an older one, the data directory looks restored from a copy, and the node must rejoin.
+ * How many of its own incarnations (runs) a node remembers: one restart per minute for a week, at 60 bytes
+ * each. If a peer knows only an older one, the data directory looks restored from a copy, and the node must
+ * rejoin.
  */
 const incarnationsMax = 10_000
 
@@ -40,7 +41,10 @@ export function hasWrites({ hardState, truncateFrom, append }: Write): boolean {
 
 /** The storage for the Raft log in `log.db`. Writes are durable on return, except with `isFlushed: false`. */
 export class LogStore implements LogReader {
-  /** Emitted when a read first finds the command of an entry damaged. The read returns an entry that `isDamaged`. */
+  /**
+   * Emitted when a read first finds the command of an entry damaged. The read returns an entry that
+   * `isDamaged`.
+   */
   readonly damageFound = new Emitter<[index: LogIndex]>()
   readonly #connection: Connection
   readonly #tail = new LogTail()
@@ -56,7 +60,10 @@ export class LogStore implements LogReader {
   #measuredBytes: number | null = null
   #addedBytes = 0
 
-  /** Durably records `incarnationId` as the id of this new run of the node. With null, it loads the last run instead. */
+  /**
+   * Durably records `incarnationId` as the id of this new run of the node. With null, it loads the last run
+   * instead.
+   */
   constructor(connection: Connection, incarnationId: IncarnationId | null) {
     this.#connection = connection
     if (incarnationId !== null) this.#beginIncarnation(incarnationId)
@@ -89,7 +96,10 @@ export class LogStore implements LogReader {
     this.#identity = { ...this.#identity, clusterId }
   }
 
-  /** Bootstraps a cluster with this node as its only voter. The cluster id and configuration are written atomically. */
+  /**
+   * Bootstraps a cluster with this node as its only voter. The cluster id and configuration are written
+   * atomically.
+   */
   bootstrap(clusterId: ClusterId): void {
     assert(
       this.#identity.clusterId === null && this.#lastIndex === 0,
@@ -233,8 +243,8 @@ export class LogStore implements LogReader {
     assert(index >= this.#snapshot.index, 'an installed snapshot is never older than the one before')
     this.#connection.transaction(() => {
       this.#writeSnapshotPoint({ index, term, config }, Number.MAX_SAFE_INTEGER)
-      // If the snapshot is from a newer term, adopt that term and clear the vote, because the log's last term must never
-      // exceed the node's current term (Raft, section 5.1).
+      // If the snapshot is from a newer term, adopt that term and clear the vote, because the log's last term
+      // must never exceed the node's current term (Raft, section 5.1).
       if (term > this.#hardState.term) updateNode(this.#connection, { term, vote: null })
     })
     this.#setSnapshotPoint({ index, term, config })
@@ -259,7 +269,10 @@ export class LogStore implements LogReader {
     }, durability)
   }
 
-  /** Caches where the log starts. Call it only after the SQLite transaction commits, which fails on a full disk. */
+  /**
+   * Caches where the log starts. Call it only after the SQLite transaction commits, which fails on a full
+   * disk.
+   */
   #setSnapshotPoint(start: SnapshotPoint): void {
     this.#snapshot = start
     this.#measuredBytes = null
@@ -281,8 +294,8 @@ export class LogStore implements LogReader {
   }
 
   /**
-   * Returns whether this data directory has recorded the given incarnation (one run of the node) up to at least `age`, a
-   * counter that grows while the node writes.
+   * Returns whether this data directory has recorded the given incarnation (one run of the node) up to at
+   * least `age`, a counter that grows while the node writes.
    */
   hasIncarnation({ id, age }: { id: IncarnationId; age: number }): boolean {
     return this.#connection.one('SELECT 1 FROM incarnations WHERE id = ? AND age >= ?', id, age) !== undefined
@@ -295,8 +308,9 @@ export class LogStore implements LogReader {
   }
 
   /**
-   * Stores the latest known incarnation (run) of each peer; null deletes it. With `incrementAge`, it also advances the
-   * counter by which peers detect a rollback of this node's data. `incarnation` returns the new age only once it is durable.
+   * Stores the latest known incarnation (run) of each peer; null deletes it. With `incrementAge`, it also
+   * advances the counter by which peers detect a rollback of this node's data. `incarnation` returns the new
+   * age only once it is durable.
    */
   saveIncarnations(
     incrementAge: boolean,

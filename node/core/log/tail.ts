@@ -1,7 +1,9 @@
 import type { LogIndex } from '../../util/ids.ts'
 import type { LogEntry } from '../raft/types.ts'
 
-/** The size limit of the log cache: a few seconds of entries at full load. Older entries are read from disk. */
+/**
+ * The size limit of the log cache: a few seconds of entries at full load. Older entries are read from disk.
+ */
 const tailSizeBytesMax = 16 * 1024 * 1024
 const entryOverheadBytes = 100
 

@@ -6,15 +6,19 @@ import type { RaftInput, RaftOptions } from '../raft/types.ts'
 /** The number of Raft ticks per heartbeat interval. Election timeouts are counted in ticks of this length. */
 const heartbeatTicks = 4
 /**
- * The tick timer sleeps at most this many ticks, because it can detect a stalled process only by waking up late. A follower
- * wakes up for every heartbeat anyway, so this limit adds no wake-ups.
+ * The tick timer sleeps at most this many ticks, because it can detect a stalled process only by waking up
+ * late. A follower wakes up for every heartbeat anyway, so this limit adds no wake-ups.
  */
 const sleepTicksMax = 2 * heartbeatTicks
-/** The primary's lease lasts this fraction of the minimum election timeout, which tolerates 10% clock drift. */
+/**
+ * The primary's lease lasts this fraction of the minimum election timeout, which tolerates 10% clock drift.
+ */
 const leaseFraction = 0.8
 /** If the tick timer fires more than this many ticks late, the process counts as having stalled. */
 const lateTicksMax = 3
-/** A tick is delivered up to this fraction of a tick before it is due, because timers may fire slightly early. */
+/**
+ * A tick is delivered up to this fraction of a tick before it is due, because timers may fire slightly early.
+ */
 const earlyTicksMax = 0.1
 
 type RaftTiming = Pick<RaftOptions, 'heartbeatTicks' | 'electionTicksMin' | 'electionTicksMax' | 'leaseMs'>
@@ -45,7 +49,10 @@ type TickerOptions = Environment & {
   readonly onStall: (lastedMs: number) => void
 }
 
-/** Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters, and counts the rest lazily. */
+/**
+ * Generates ticks for the Raft core from the monotonic clock. It sleeps until a tick matters, and counts the
+ * rest lazily.
+ */
 export class Ticker {
   readonly #options: TickerOptions
   readonly #tickMs: number
@@ -70,9 +77,9 @@ export class Ticker {
   schedule(ticks: number): void {
     const { clock } = this.#options
     this.#expectedMs = this.#countedMs + Math.min(ticks, sleepTicksMax) * this.#tickMs
-    // Keep the current timer if it fires less than two ticks early. Every message postpones the wake-up, and resetting the
-    // timer each time would dominate the CPU time of a busy node.
-    // An overdue timer is kept too, because a new one would fire an event loop iteration later.
+    // Keep the current timer if it fires less than two ticks early. Every message postpones the wake-up, and
+    // resetting the timer each time would dominate the CPU time of a busy node. An overdue timer is kept too,
+    // because a new one would fire an event loop iteration later.
     const nowMs = clock.monotonicMs()
     const dueMs = Math.max(nowMs, this.#expectedMs)
     if (this.#timerMs <= dueMs && this.#expectedMs - this.#timerMs < 2 * this.#tickMs) return
@@ -81,7 +88,9 @@ export class Ticker {
     this.#cancel = clock.timer(this.#timerMs - nowMs, () => this.#wakeUp())
   }
 
-  /** Returns the elapsed ticks, except the one due at the wake-up, so that waiting messages precede a timeout. */
+  /**
+   * Returns the elapsed ticks, except the one due at the wake-up, so that waiting messages precede a timeout.
+   */
   takeElapsed(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs - this.#tickMs)
   }
@@ -91,10 +100,14 @@ export class Ticker {
     return this.#countThrough(this.#expectedMs)
   }
 
-  /** Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat intervals if that is safe. */
+  /**
+   * Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat
+   * intervals if that is safe.
+   */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
-    // After a missed wake-up, a queued heartbeat precedes ticks that are older. They would end stickiness before the lease.
+    // After a missed wake-up, a queued heartbeat precedes ticks that are older. They would end stickiness
+    // before the lease.
     this.#discard(clock.monotonicMs() > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs)
   }
 
@@ -132,7 +145,9 @@ export class Ticker {
     })
   }
 
-  /** Logs that this process stalled. It warns only if the stall was long enough for an election to take place. */
+  /**
+   * Logs that this process stalled. It warns only if the stall was long enough for an election to take place.
+   */
   #reportStall(lateMs: number): void {
     const { logger, nodeConfig, onStall } = this.#options
     const message = 'this process stalled'

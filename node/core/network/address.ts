@@ -14,7 +14,10 @@ export type Address = { readonly host: string; readonly port: number }
 
 const hostNamePattern = /^(?!-)[A-Za-z0-9._-]{1,253}$/
 
-/** Parses `1.2.3.4:9080`, `[::1]:9080` or `name:9080`. @throws `invalid-request` */
+/**
+ * Parses `1.2.3.4:9080`, `[::1]:9080` or `name:9080`.
+ * @throws `invalid-request`
+ */
 export function parseAddress(text: string): Address {
   const colon = text.lastIndexOf(':')
   const bracketed = text.slice(0, Math.max(0, colon))
@@ -28,7 +31,9 @@ export function parseAddress(text: string): Address {
   return { host, port }
 }
 
-/** Converts `host:port` to a TCP multiaddr. With `peer`, a dial succeeds only if the remote has that peer id. */
+/**
+ * Converts `host:port` to a TCP multiaddr. With `peer`, a dial succeeds only if the remote has that peer id.
+ */
 export function toMultiaddr(p2p: string, peer: MemberId | null = null): Multiaddr {
   const { host, port } = parseAddress(p2p)
   const family = isIPv4(host) ? 'ip4' : isIPv6(host) ? 'ip6' : 'dns'
@@ -41,18 +46,24 @@ export function parseRemoteAddress(address: Multiaddr): { readonly address: stri
   return { address: `${family}/${host}/${protocol}/${port}`, host }
 }
 
-/** Extracts the OS error (such as EADDRINUSE) from libp2p's listen error, which includes every attempt's stack. */
+/**
+ * Extracts the OS error (such as EADDRINUSE) from libp2p's listen error, which includes every attempt's
+ * stack.
+ */
 export function describeListenError(error: unknown): string {
   const text = String(error)
   return /\bE[A-Z]{3,}: [^\n]+/.exec(text)?.[0] ?? (text.split('\n', 1)[0] as string)
 }
 
 /**
- * The limit of concurrent DNS lookups. Each can block one of libuv's four threads for seconds, and password hashing and
- * file I/O need those threads too.
+ * The limit of concurrent DNS lookups. Each can block one of libuv's four threads for seconds, and password
+ * hashing and file I/O need those threads too.
  */
 const concurrentLookupsMax = 2
-/** How long DNS results are cached: long enough to dial an address that was just resolved without a second lookup. */
+/**
+ * How long DNS results are cached: long enough to dial an address that was just resolved without a second
+ * lookup.
+ */
 const dnsCacheTtlMs = 10_000
 
 /** The signature of `dns.lookup` with `all: true`. */
@@ -93,7 +104,8 @@ export class DnsResolver {
       const addresses = found
         .toSorted((one, other) => one.family - other.family)
         .map(({ address }) => address)
-      // Drop link-local IPv6 addresses, which can't be dialed without a zone id. On macOS, `localhost` has one.
+      // Drop link-local IPv6 addresses, which can't be dialed without a zone id. On macOS, `localhost` has
+      // one.
       return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
@@ -116,7 +128,10 @@ export async function resolveAll(p2p: string, resolver: DnsResolver): Promise<re
   return hosts.length === 1 ? [p2p] : hosts.map((one) => formatAddress(one, port))
 }
 
-/** Resolves `p2p` to the multiaddrs to dial. @throws If the name does not resolve or `signal` aborts first. */
+/**
+ * Resolves `p2p` to the multiaddrs to dial.
+ * @throws If the name does not resolve or `signal` aborts first.
+ */
 export async function resolveDialTargets(
   p2p: string,
   peer: MemberId | null,

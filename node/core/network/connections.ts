@@ -12,7 +12,10 @@ import { StreamPipe } from './stream.ts'
 
 /** Time allowed for flushing queued frames before a closing connection is aborted. */
 const closeTimeoutMs = 500
-/** A connection is aborted if a ping takes this long. It is generous, so that an overloaded peer does not seem dead. */
+/**
+ * A connection is aborted if a ping takes this long. It is generous, so that an overloaded peer does not seem
+ * dead.
+ */
 const pingTimeoutMs = 5_000
 
 function toProtocolId(lane: Lane): string {
@@ -25,7 +28,10 @@ type ConnectionTrackerOptions = {
   readonly traffic: GossipTrafficCounter
 }
 
-/** Mirrors libp2p connections into the `PeerTable`, and opens two streams (the `main` and `bulk` lanes) on each. */
+/**
+ * Mirrors libp2p connections into the `PeerTable`, and opens two streams (the `main` and `bulk` lanes) on
+ * each.
+ */
 export class ConnectionTracker {
   readonly #options: ConnectionTrackerOptions
   readonly #entries = new Map<Connection, PeerConnection>()
@@ -118,7 +124,10 @@ export class ConnectionTracker {
       .catch(() => this.#abort(connection, reason))
   }
 
-  /** Aborts a connection asynchronously, because libp2p throws if it is in the middle of closing that connection. */
+  /**
+   * Aborts a connection asynchronously, because libp2p throws if it is in the middle of closing that
+   * connection.
+   */
   #abort(connection: Connection, reason: string): void {
     this.#options.table.clock.defer(() => {
       try {
@@ -140,8 +149,8 @@ export class ConnectionTracker {
   }
 
   /**
-   * Pings connections that received nothing since the last call, and aborts those that time out. Replaces libp2p's
-   * connection monitor, which also pings busy connections.
+   * Pings connections that received nothing since the last call, and aborts those that time out. Replaces
+   * libp2p's connection monitor, which also pings busy connections.
    */
   pingIdle(): void {
     for (const connection of this.#entries.keys())
@@ -154,7 +163,10 @@ export class ConnectionTracker {
     ping(connection).catch(giveUp).finally(cancel)
   }
 
-  /** Opens the `main` or `bulk` stream of a connection. Only the dialer does this, so each stream exists exactly once. */
+  /**
+   * Opens the `main` or `bulk` stream of a connection. Only the dialer does this, so each stream exists
+   * exactly once.
+   */
   #openLane(connection: Connection, entry: PeerConnection, lane: Lane): void {
     connection.newStream(toProtocolId(lane)).then(
       (stream) => this.#attach(stream, connection, entry, lane),

@@ -10,7 +10,10 @@ import { patchedYamux } from './patches/yamux.ts'
 
 const toProtocol = (service: string): string => `/souk/${service}/1`
 const responseSizeBytesMax = 2 ** 20
-/** It covers the dial, and the 5 s after which a node closes a connection that has not proved the cluster secret. */
+/**
+ * It covers the dial, and the 5 s after which a node closes a connection that has not proved the cluster
+ * secret.
+ */
 const timeoutMs = 8_000
 
 /** Returns the response to a request. `binding` names both peer ids, which Noise has authenticated. */
@@ -52,7 +55,10 @@ export async function serveEnrollment(
   })
 }
 
-/** Sends one request to the node at `p2p`, under a new peer id. @throws If it does not respond within 8 s. */
+/**
+ * Sends one request to the node at `p2p`, under a new peer id.
+ * @throws If it does not respond within 8 s.
+ */
 export async function requestEnrollment(
   p2p: string,
   createRequest: (binding: string) => string,

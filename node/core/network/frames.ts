@@ -39,7 +39,10 @@ export const relayFrameSchema = z.object({
 export type RelayFrame = z.infer<typeof relayFrameSchema>
 
 const id = z.int().min(0)
-/** A payload that frame parsing does not check. Gossip is validated later by its topic, a response by the requester. */
+/**
+ * A payload that frame parsing does not check. Gossip is validated later by its topic, a response by the
+ * requester.
+ */
 const opaque = z.unknown().optional()
 const rawRequest = z.custom<RawRequest>(
   (raw) => typeof (raw as RawRequest | null)?.kind === 'string',
@@ -113,7 +116,8 @@ export function errorToWire(error: unknown): WireError {
   if (!isSoukError(error))
     return { code: 'internal', message: 'internal error in the peer; see its log', data: {} }
   const { code, source, retryAfterSeconds } = error
-  // Remove NULs and lone surrogates: the message may quote invalid input, and `slice` may split a surrogate pair.
+  // Remove NULs and lone surrogates: the message may quote invalid input, and `slice` may split a surrogate
+  // pair.
   const clean = error.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed()
   const message = clean === error.message ? source.message : clean
   return {
@@ -129,7 +133,10 @@ export function errorFromWire({ code, message, data, retryAfterSeconds }: WireEr
   return new SoukError(code, message, data, retryAfterSeconds === undefined ? {} : { retryAfterSeconds })
 }
 
-/** Caches encoded frames, so that a message to many peers is encoded once. This is safe because messages are immutable. */
+/**
+ * Caches encoded frames, so that a message to many peers is encoded once. This is safe because messages are
+ * immutable.
+ */
 const encodingCache = new WeakMap<object, Buffer | null>()
 
 function getCacheKey(frame: Frame): object | null {
@@ -169,7 +176,10 @@ export class FrameReader {
     this.#bufferedBytes += bytes.byteLength
   }
 
-  /** Returns the text of the next complete frame, or null. @throws `too-large`, after which the stream is unusable. */
+  /**
+   * Returns the text of the next complete frame, or null.
+   * @throws `too-large`, after which the stream is unusable.
+   */
   next(): string | null {
     if (this.#bufferedBytes < lengthSizeBytes) return null
     const sizeBytes = this.#peek(lengthSizeBytes).readUInt32BE(this.#offset)
@@ -187,7 +197,9 @@ export class FrameReader {
     return chunk.toString('utf8', start, start + sizeBytes)
   }
 
-  /** Returns the first chunk, with at least `sizeBytes` unread bytes. Copies only if they span several chunks. */
+  /**
+   * Returns the first chunk, with at least `sizeBytes` unread bytes. Copies only if they span several chunks.
+   */
   #peek(sizeBytes: number): Buffer {
     const first = this.#chunks[0] as Buffer
     if (first.length - this.#offset >= sizeBytes) return first

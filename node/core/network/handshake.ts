@@ -1,6 +1,7 @@
 /**
- * The handshake: each side sends a proof of the cluster secret, then a hello that describes the node. The proof signs both
- * peer ids, which Noise has authenticated, so no other peer can replay it and it needs no nonce.
+ * The handshake: each side sends a proof of the cluster secret, then a hello that describes the node. The
+ * proof signs both peer ids, which Noise has authenticated, so no other peer can replay it and it needs no
+ * nonce.
  */
 
 import { z } from 'zod'
@@ -11,8 +12,8 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { describeMove } from '../sqlite/format.ts'
 
 /**
- * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
- * previous release's newest.
+ * The supported range of peer protocol versions. Two nodes need one version in common, so each release also
+ * supports the previous release's newest.
  */
 export const peerProtocol = { oldest: 16, newest: 16 } as const
 /** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
@@ -38,7 +39,10 @@ function formatVersions({ oldest, newest }: Versions): string {
   return oldest === newest ? `version ${newest}` : `versions ${oldest} to ${newest}`
 }
 
-/** The first frame in each direction. Proves knowledge of the cluster secret and reveals nothing about the node. */
+/**
+ * The first frame in each direction. Proves knowledge of the cluster secret and reveals nothing about the
+ * node.
+ */
 export const proofSchema = z.object({
   /** The sender's newest supported protocol version. */
   protocol: z.int(),
@@ -49,7 +53,9 @@ export const proofSchema = z.object({
 /** A peer's proof that it holds the cluster secret. */
 export type Proof = z.infer<typeof proofSchema>
 
-/** The sender's description of itself. Sent only to authenticated peers, and again after joining a cluster. */
+/**
+ * The sender's description of itself. Sent only to authenticated peers, and again after joining a cluster.
+ */
 export const helloSchema = z.object({
   /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
   clusterId: clusterIdSchema.nullable(),
@@ -57,10 +63,16 @@ export const helloSchema = z.object({
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
-  /** `starts` counts the node's starts, and `incarnation` is the random id of its current run. Both are already durable. */
+  /**
+   * `starts` counts the node's starts, and `incarnation` is the random id of its current run. Both are
+   * already durable.
+   */
   starts: z.int().min(1),
   incarnation: incarnationIdSchema,
-  /** The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old copy. */
+  /**
+   * The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old
+   * copy.
+   */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
   /** The record of the sender's cluster, or the one that has just stopped the sender. */
   fencing: fencingRecordSchema.optional(),
@@ -122,7 +134,10 @@ export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to
     )
 }
 
-/** Checks that the peer does not belong to another cluster. A node without a cluster matches any. @throws `forbidden` */
+/**
+ * Checks that the peer does not belong to another cluster. A node without a cluster matches any.
+ * @throws `forbidden`
+ */
 export function checkCluster(hello: Hello, ownCluster: ClusterId | null): void {
   if (ownCluster === null || hello.clusterId === null || hello.clusterId === ownCluster) return
   throw new SoukError(

@@ -1,4 +1,6 @@
-/** A node's identity is an Ed25519 key pair. The member id is its libp2p peer id, which embeds the public key. */
+/**
+ * A node's identity is an Ed25519 key pair. The member id is its libp2p peer id, which embeds the public key.
+ */
 
 import { generateKeyPairSync } from 'node:crypto'
 import { privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'

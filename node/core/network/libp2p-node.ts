@@ -12,28 +12,42 @@ import { patchedNoise } from './patches/noise.ts'
 import { patchedYamux } from './patches/yamux.ts'
 import type { PendingConnections } from './pending-connections.ts'
 
-/** Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting together. */
+/**
+ * Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting
+ * together.
+ */
 export const unauthenticatedConnectionsMax = 100
-/** The connection limit. It covers 25 nodes dialing both ways, pending connections, joining nodes and removed members. */
+/**
+ * The connection limit. It covers 25 nodes dialing both ways, pending connections, joining nodes and removed
+ * members.
+ */
 const connectionsMax = 500
 /**
- * The rate limit for inbound connections from one host. It is high because a whole cluster on one host may restart at once:
- * with libp2p's default of 5, 242 of 600 links failed.
+ * The rate limit for inbound connections from one host. It is high because a whole cluster on one host may
+ * restart at once: with libp2p's default of 5, 242 of 600 links failed.
  */
 const inboundConnectionsPerSecondMax = 1_000
 /**
- * libp2p's own limit of pending inbound connections. It is far above ours (`PendingConnections`), so that libp2p still
- * accepts new connections while the ones that we evicted are closing.
+ * libp2p's own limit of pending inbound connections. It is far above ours (`PendingConnections`), so that
+ * libp2p still accepts new connections while the ones that we evicted are closing.
  */
 const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
-/** The limit of inbound streams per connection. It fits the three in use, plus new ones while old ones close. */
+/**
+ * The limit of inbound streams per connection. It fits the three in use, plus new ones while old ones close.
+ */
 const inboundStreamsMax = 16
-/** The timeout for negotiating encryption and multiplexing, so that a stalled peer frees its pending-connection slot. */
+/**
+ * The timeout for negotiating encryption and multiplexing, so that a stalled peer frees its
+ * pending-connection slot.
+ */
 const upgradeTimeoutMs = 4_000
 /** Timeout of one dial. Short, so that dead hosts don't hold dial slots. */
 export const dialTimeoutMs = 3_000
 
-/** Makes a listener on `[::]` accept IPv4 too. libp2p passes `ipv6Only` to `server.listen`, but does not type it. */
+/**
+ * Makes a listener on `[::]` accept IPv4 too. libp2p passes `ipv6Only` to `server.listen`, but does not type
+ * it.
+ */
 const dualStack: TCPSocketOptions & { ipv6Only: boolean } = { ipv6Only: false }
 
 type Services = { pubsub: GossipSub }
@@ -74,7 +88,8 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       inboundUpgradeTimeout: upgradeTimeoutMs,
       dialTimeout: dialTimeoutMs,
       addressDialTimeout: dialTimeoutMs,
-      // Keep our order, IPv4 first. libp2p would try public IPv6 before private IPv4, and firewalls often block IPv6.
+      // Keep our order, IPv4 first. libp2p would try public IPv6 before private IPv4, and firewalls often
+      // block IPv6.
       addressSorter: () => 0,
       // `Reconnector` retries forever. libp2p's own retries would give up, and would interfere with it.
       reconnectRetries: 0,
@@ -89,7 +104,8 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
         connection.addEventListener('close', () => pendingConnections.remove(address), { once: true })
         return false
       },
-      // Only outbound connections to removed members are denied: a removed member may dial in to learn its status.
+      // Only outbound connections to removed members are denied: a removed member may dial in to learn its
+      // status.
       denyDialPeer: (peer) => isRemoved(toMemberId(peer)),
       denyOutboundEncryptedConnection: (peer) => isRemoved(toMemberId(peer)),
       // Allow private IP addresses.

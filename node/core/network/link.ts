@@ -8,7 +8,10 @@ import type { PeerTable } from './peer-table.ts'
 import type { Lane } from './port.ts'
 import { PendingRequests, notSentError } from './requests.ts'
 
-/** The result of sending a frame. `full` signals backpressure. A pipe is `closed` shortly before its link learns of it. */
+/**
+ * The result of sending a frame. `full` signals backpressure. A pipe is `closed` shortly before its link
+ * learns of it.
+ */
 export type PipeResult = 'queued' | 'full' | 'closed' | 'too-large'
 
 /** The frame channel underneath a `Link`: a libp2p stream, a relay circuit or a simulation. */
@@ -28,8 +31,8 @@ const rejectionGraceMs = 300
 const requestsInProgressMax = 1_024
 
 /**
- * The protocol state of one stream to one peer. It runs the handshake (each side proves the cluster secret, then describes
- * itself in a hello), and then dispatches frames.
+ * The protocol state of one stream to one peer. It runs the handshake (each side proves the cluster secret,
+ * then describes itself in a hello), and then dispatches frames.
  */
 export class Link {
   readonly connection: PeerConnection
@@ -80,14 +83,17 @@ export class Link {
     return this.#proof !== null
   }
 
-  /** Sends the proof that this node knows the cluster secret: as the first frame, and again after key rotation. */
+  /**
+   * Sends the proof that this node knows the cluster secret: as the first frame, and again after key
+   * rotation.
+   */
   sendProof(): void {
     this.#pipe.send({ kind: 'proof', proof: this.#host.proof(this.peer) })
   }
 
   /**
-   * Handles key rotation. Sends a new proof so that the peer can drop the old keys, or rejects the peer if its proof used
-   * only keys that were removed.
+   * Handles key rotation. Sends a new proof so that the peer can drop the old keys, or rejects the peer if
+   * its proof used only keys that were removed.
    */
   onSecretChanged(): void {
     const proof = this.#proof
@@ -97,12 +103,16 @@ export class Link {
       this.sendProof()
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // Use a transient error code: the peer's new proof may be in flight, so the next connection may succeed.
+      // Use a transient error code: the peer's new proof may be in flight, so the next connection may
+      // succeed.
       this.#reject(new SoukError('unauthorized', error.message))
     }
   }
 
-  /** Sends the `hello` frame, which describes this node, if the peer has proved that it knows the cluster secret. */
+  /**
+   * Sends the `hello` frame, which describes this node, if the peer has proved that it knows the cluster
+   * secret.
+   */
   sendHello(): void {
     if (!this.isAuthenticated) return
     this.#unackedHellos += 1
@@ -242,8 +252,8 @@ export class Link {
     if (this.#closed) return
     const result = this.#pipe.send({ kind: 'response', id, value })
     if (result === 'queued' || result === 'closed') return
-    // The response could not be queued. Do not reply `overloaded`, which promises that the request had no effect: it has
-    // run, so the peer must see an unknown outcome.
+    // The response could not be queued. Do not reply `overloaded`, which promises that the request had no
+    // effect: it has run, so the peer must see an unknown outcome.
     const data = { peer: this.peer, request: kind, result }
     this.#host.throttled.log('warn', data, 'a response to a peer was dropped', `${result} ${this.peer}`)
     if (result === 'too-large')

@@ -9,8 +9,9 @@ export type Rpc<Request = unknown, Response = unknown> = {
   readonly request: z.ZodType<Request>
   readonly response: z.ZodType<Response>
   /**
-   * Who may call it besides members. Each value includes the previous ones: removed members, any node with this cluster's
-   * id, and nodes that are in no cluster yet. Every caller has proved that it knows the cluster secret.
+   * Who may call it besides members. Each value includes the previous ones: removed members, any node with
+   * this cluster's id, and nodes that are in no cluster yet. Every caller has proved that it knows the
+   * cluster secret.
    */
   readonly openTo?: 'removed-members' | 'non-members' | 'new-nodes'
 }
@@ -57,7 +58,7 @@ export type Protocol = {
 export type PeerRequest = { readonly kind: string; readonly [field: string]: unknown }
 
 /**
- * A gossip validation result. `reject` (malformed, or from a removed member) lowers the peer's score; `ignore` (stale or
- * irrelevant) does not.
+ * A gossip validation result. `reject` (malformed, or from a removed member) lowers the peer's score;
+ * `ignore` (stale or irrelevant) does not.
  */
 export type GossipVerdict = 'accept' | 'ignore' | 'reject'

@@ -1,6 +1,7 @@
 /**
- * Notices at once when the network path to a member works again. TCP doubles its retransmission timeout during an outage
- * (RFC 6298, section 5.5), so an old connection or dial would stay silent for up to as long again.
+ * Notices at once when the network path to a member works again. TCP doubles its retransmission timeout
+ * during an outage (RFC 6298, section 5.5), so an old connection or dial would stay silent for up to as long
+ * again.
  */
 
 import type { CancelTimer, Clock } from '../../util/clock.ts'
@@ -8,20 +9,35 @@ import type { ProbeResult } from './port.ts'
 
 /** The interval between probes. They overlap, because each may wait for a packet that was dropped. */
 const tickMs = 250
-/** After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks` ticks. */
+/**
+ * After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks`
+ * ticks.
+ */
 const fastTicksMax = 240
 const slowTicks = 4
-/** Probing ends after this many responses. The path is then not the problem, or so lossy that a new dial would not help. */
+/**
+ * Probing ends after this many responses. The path is then not the problem, or so lossy that a new dial would
+ * not help.
+ */
 const responsesMax = 4
-/** How long an old connection gets after a response, because a member that resumes may respond to the probe first. */
+/**
+ * How long an old connection gets after a response, because a member that resumes may respond to the probe
+ * first.
+ */
 const graceMs = 100
 
 type PathMonitorOptions<Target> = {
   readonly clock: Pick<Clock, 'timer'>
-  /** Returns what may be waiting for a retransmission, such as a connection, each with its member's p2p address. */
+  /**
+   * Returns what may be waiting for a retransmission, such as a connection, each with its member's p2p
+   * address.
+   */
   readonly listStalled: () => ReadonlyMap<Target, string>
   readonly probe: (p2p: string) => Promise<ProbeResult>
-  /** Called when the member responds to a probe and the target stays stalled. `wasUnreachable`: the probe before got no response. */
+  /**
+   * Called when the member responds to a probe and the target stays stalled. `wasUnreachable`: the probe
+   * before got no response.
+   */
   readonly onReachable: (target: Target, wasUnreachable: boolean) => void
 }
 
@@ -33,7 +49,10 @@ type Outage = {
   isMemberPaused: boolean
 }
 
-/** Probes the member behind each stalled target. A paused member does not respond, and so keeps its connections. */
+/**
+ * Probes the member behind each stalled target. A paused member does not respond, and so keeps its
+ * connections.
+ */
 export class PathMonitor<Target> {
   readonly #options: PathMonitorOptions<Target>
   #outages = new Map<Target, Outage>()

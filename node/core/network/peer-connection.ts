@@ -5,7 +5,10 @@ import type { Hello } from './handshake.ts'
 import type { Link } from './link.ts'
 import type { Lane, PeerInfo } from './port.ts'
 
-/** A connection is pinged after this many liveness checks without data. On a healthy one, a heartbeat or keepalive arrives sooner. */
+/**
+ * A connection is pinged after this many liveness checks without data. On a healthy one, a heartbeat or
+ * keepalive arrives sooner.
+ */
 export const pingAfterTicks = 3
 
 /** One inbound or outbound connection to a peer, direct or relayed. A peer may have several. */
@@ -13,7 +16,9 @@ export class PeerConnection {
   readonly peer: MemberId
   /** The member that relays this connection; null for a direct one. */
   readonly relay: MemberId | null
-  /** The number of periodic liveness checks (`relay/router.ts`) since data last arrived on this connection. */
+  /**
+   * The number of periodic liveness checks (`relay/router.ts`) since data last arrived on this connection.
+   */
   idleTicks = 0
   readonly links = new Map<Lane, Link>()
   /** Whether the peer has proved the cluster secret. */
@@ -25,9 +30,14 @@ export class PeerConnection {
   /** Resolves when `open` becomes true. Rejects if the connection closes first. */
   readonly opened = Promise.withResolvers<void>()
   cancelTimer: CancelTimer = () => undefined
-  /** Whether the peer counts as connected: same cluster, not removed, and handshake complete on both streams. */
+  /**
+   * Whether the peer counts as connected: same cluster, not removed, and handshake complete on both streams.
+   */
   open = false
-  /** Deliveries of messages that arrived on one stream, delayed until the other stream completes its handshake. */
+  /**
+   * Deliveries of messages that arrived on one stream, delayed until the other stream completes its
+   * handshake.
+   */
   readonly earlyDeliveries: (() => void)[] = []
   /** The address that this node dialed, or null for an inbound connection. */
   address: string | null = null

@@ -14,16 +14,24 @@ import { PeerConnection } from './peer-connection.ts'
 import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
 import { notSentError } from './requests.ts'
 
-/** A connection is closed if its handshake, or a later repeat of the `hello` exchange, takes longer than this. */
+/**
+ * A connection is closed if its handshake, or a later repeat of the `hello` exchange, takes longer than this.
+ */
 const handshakeTimeoutMs = 5_000
-/** Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data directory. */
+/**
+ * Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data
+ * directory.
+ */
 const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
 
-/** How long `refusals()` lists a peer after a rejected handshake. If the cause persists, each redial renews it. */
+/**
+ * How long `refusals()` lists a peer after a rejected handshake. If the cause persists, each redial renews
+ * it.
+ */
 const rejectionTtlMs = 10_000
 /**
- * How many messages are buffered until a connection's handshake completes. A peer sends about four on connecting, and Raft
- * and gossip resend any that are dropped.
+ * How many messages are buffered until a connection's handshake completes. A peer sends about four on
+ * connecting, and Raft and gossip resend any that are dropped.
  */
 const earlyMessagesMax = 16
 /** The minimum interval between repeats of a log line that a peer can trigger. */
@@ -47,8 +55,8 @@ type PeerTableOptions = {
 }
 
 /**
- * Tracks all peers with their connections and lanes, and routes messages between them and the transport's handlers. Shared
- * by the libp2p and the simulated transport.
+ * Tracks all peers with their connections and lanes, and routes messages between them and the transport's
+ * handlers. Shared by the libp2p and the simulated transport.
  */
 export class PeerTable {
   readonly clock: Clock
@@ -57,7 +65,10 @@ export class PeerTable {
   readonly #options: PeerTableOptions
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
-  /** The latest rejected handshake per peer. Only dialed peers are recorded, so that strangers can't grow the map. */
+  /**
+   * The latest rejected handshake per peer. Only dialed peers are recorded, so that strangers can't grow the
+   * map.
+   */
   readonly #rejections = new Map<MemberId, { error: SoukError; atMs: number }>()
   #removed = new Set<MemberId>()
   #handlers: TransportHandlers | null = null
@@ -102,15 +113,16 @@ export class PeerTable {
     this.#localHello = own
     if (!hasClusterChanged) return
     for (const connection of this.#all()) {
-      // This node's cluster id changed. Resend `hello`, so that peers in that cluster connect and all others disconnect.
+      // This node's cluster id changed. Resend `hello`, so that peers in that cluster connect and all others
+      // disconnect.
       for (const link of connection.links.values()) link.sendHello()
       this.#startHandshakeTimer(connection)
     }
   }
 
   /**
-   * Sets the removed members and closes their connections. Only their RPCs are still served: a member that was removed
-   * while offline must be able to fetch the member list and hand off its user data.
+   * Sets the removed members and closes their connections. Only their RPCs are still served: a member that
+   * was removed while offline must be able to fetch the member list and hand off its user data.
    */
   setRemoved(removed: readonly MemberId[]): void {
     this.#removed = new Set(removed)
@@ -164,8 +176,8 @@ export class PeerTable {
   }
 
   /**
-   * Closes the connection if its handshake times out. No new dial happens while it exists, so a single lost frame would
-   * otherwise separate the two nodes forever.
+   * Closes the connection if its handshake times out. No new dial happens while it exists, so a single lost
+   * frame would otherwise separate the two nodes forever.
    */
   #startHandshakeTimer(connection: PeerConnection): void {
     connection.cancelTimer()
@@ -217,8 +229,8 @@ export class PeerTable {
   }
 
   accept(from: MemberId, hello: Hello): void {
-    // Call `admit` before `checkCluster`. If `souk recover` replaced our cluster with the peer's, `checkCluster` throws,
-    // but `admit` must first learn from the peer's hello that this node has to stop.
+    // Call `admit` before `checkCluster`. If `souk recover` replaced our cluster with the peer's,
+    // `checkCluster` throws, but `admit` must first learn from the peer's hello that this node has to stop.
     this.#requireHandlers().admit({ id: from, hello })
     checkCluster(hello, this.#localHello?.clusterId ?? null)
   }
@@ -239,7 +251,10 @@ export class PeerTable {
     this.#options.onAuthenticated?.(connection)
   }
 
-  /** Marks the connection as open once both sides have accepted the other's latest hello on both of its streams. */
+  /**
+   * Marks the connection as open once both sides have accepted the other's latest hello on both of its
+   * streams.
+   */
   linkReady(link: Link): void {
     const { connection } = link
     if (!connection.ready) return
@@ -252,7 +267,8 @@ export class PeerTable {
     connection.opened.resolve()
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
-    // Call `peerConnected` only for a peer that was disconnected or has restarted (`incarnation` is the id of its run).
+    // Call `peerConnected` only for a peer that was disconnected or has restarted (`incarnation` is the id of
+    // its run).
     if (known?.hello.incarnation !== hello.incarnation) {
       const info = { id: link.peer, hello }
       this.#connected.set(link.peer, info)
@@ -271,7 +287,8 @@ export class PeerTable {
     // Transient rejections, such as from a peer that is shutting down, are not recorded.
     if (isDialed && permanentRejectionCodes.has(error.code))
       this.#rejections.set(link.peer, { error, atMs: this.clock.monotonicMs() })
-    // Throttle this warning per peer. Unauthenticated peers share one throttle key, because they can invent ids.
+    // Throttle this warning per peer. Unauthenticated peers share one throttle key, because they can invent
+    // ids.
     const isKnown = isDialed || connection.isAuthenticated
     this.throttled.log(
       'warn',
@@ -294,8 +311,8 @@ export class PeerTable {
   }
 
   /**
-   * Calls `deliver` only once the handshake is complete. Until then the peer may be running on an old copy of its data
-   * directory, because it detects that only from this node's `hello` frame.
+   * Calls `deliver` only once the handshake is complete. Until then the peer may be running on an old copy of
+   * its data directory, because it detects that only from this node's `hello` frame.
    */
   #whenOpen(link: Link, deliver: () => void): void {
     const { connection } = link
@@ -323,7 +340,10 @@ export class PeerTable {
     return new SoukError('invalid-request', reason)
   }
 
-  /** Returns the stream on which to send to a peer, or null: the direct one, unless it is stalled and a circuit has opened since. */
+  /**
+   * Returns the stream on which to send to a peer, or null: the direct one, unless it is stalled and a
+   * circuit has opened since.
+   */
   openLink(to: MemberId, lane: Lane): Link | null {
     const direct = this.directLink(to, lane)
     if (direct !== null && !direct.connection.isStalled) return direct
@@ -331,7 +351,10 @@ export class PeerTable {
     return connection?.links.get(lane) ?? null
   }
 
-  /** Returns the given stream of the newest open direct connection, or null. Older ones may predate a restart of the peer. */
+  /**
+   * Returns the given stream of the newest open direct connection, or null. Older ones may predate a restart
+   * of the peer.
+   */
   directLink(to: MemberId, lane: Lane): Link | null {
     const connection = this.connections(to).findLast(({ open, relay }) => open && relay === null)
     return connection?.links.get(lane) ?? null

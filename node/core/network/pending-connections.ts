@@ -1,8 +1,9 @@
 type PendingConnection = { readonly host: string; readonly abort: () => void }
 
 /**
- * Limits connections that have not yet proved the cluster secret. At the limit it evicts the oldest connection of the host
- * that has the most, so a connection flood evicts itself and members can still connect.
+ * Limits connections that have not yet proved the cluster secret. At the limit it evicts the oldest
+ * connection of the host that has the most, so a connection flood evicts itself and members can still
+ * connect.
  */
 export class PendingConnections {
   readonly #capacity: number

@@ -5,8 +5,8 @@ import type { Hello } from './handshake.ts'
 import type { GossipVerdict, PeerRequest, Protocol } from './messages.ts'
 
 /**
- * One of a connection's two streams. `main` carries Raft and short RPCs. `bulk` carries large batches, catalog pulls and
- * snapshots, so that they cause no head-of-line blocking on `main`.
+ * One of a connection's two streams. `main` carries Raft and short RPCs. `bulk` carries large batches,
+ * catalog pulls and snapshots, so that they cause no head-of-line blocking on `main`.
  */
 export type Lane = 'main' | 'bulk'
 /** The lanes of every connection. */
@@ -19,8 +19,8 @@ export type RequestOptions = { readonly timeoutMs: number; readonly lane?: Lane 
 export type PeerInfo = { readonly id: MemberId; readonly hello: Hello }
 
 /**
- * The result of a TCP probe. `refused` means that no process listens or that a firewall rejects this node. `open` means that
- * the process responded, and `unresponsive` that only its kernel accepted the connection.
+ * The result of a TCP probe. `refused` means that no process listens or that a firewall rejects this node.
+ * `open` means that the process responded, and `unresponsive` that only its kernel accepted the connection.
  */
 export type ProbeResult = 'refused' | 'open' | 'unresponsive' | 'unknown'
 
@@ -33,13 +33,19 @@ export interface TransportHandlers {
   /** Called when the last connection to the peer closes. */
   peerDisconnected(peer: MemberId): void
   raft(from: MemberId, message: RaftMessage): void
-  /** Handles an RPC. A thrown `SoukError` is sent to the peer; any other error is logged and sent as `internal`. */
+  /**
+   * Handles an RPC. A thrown `SoukError` is sent to the peer; any other error is logged and sent as
+   * `internal`.
+   */
   request(from: MemberId, kind: string, request: unknown): Promise<unknown>
   /** Handles a gossip message. `from` is its author, not the peer that forwarded it. */
   gossip(topic: string, message: unknown, from: MemberId): GossipVerdict
   /** Throws a `SoukError` to reject the peer's hello. The message is logged and sent to the peer. */
   admit(peer: PeerInfo): void
-  /** Returns the peer's latest run known to this node. The handshake sends it, so the peer can detect a rollback. */
+  /**
+   * Returns the peer's latest run known to this node. The handshake sends it, so the peer can detect a
+   * rollback.
+   */
   knows(peer: MemberId): Hello['knows']
 }
 
@@ -54,13 +60,19 @@ interface Routing {
   setUnreachableFrom(member: MemberId, unreachable: readonly MemberId[]): void
 }
 
-/** The node's interface to the network, implemented with libp2p in production and by a seeded simulation in tests. */
+/**
+ * The node's interface to the network, implemented with libp2p in production and by a seeded simulation in
+ * tests.
+ */
 export interface Transport {
   readonly routing: Routing
   /** Starts listening and dialing. No handler is called before this. */
   start(handlers: TransportHandlers): Promise<void>
   stop(): Promise<void>
-  /** Replaces the list of members to stay connected to. The transport reconnects forever, with jittered backoff. */
+  /**
+   * Replaces the list of members to stay connected to. The transport reconnects forever, with jittered
+   * backoff.
+   */
   setPeers(peers: readonly { readonly id: MemberId; readonly p2p: string }[]): void
   /** Disconnects removed members and stops dialing them. They may still dial in, but only to send RPCs. */
   setRemoved(removed: readonly MemberId[]): void
@@ -83,8 +95,8 @@ export interface Transport {
   flush(to: MemberId): void
   /**
    * Sends an RPC and resolves with its response.
-   * @throws The peer's error; `outcome-unknown` on a timeout or a disconnect after sending; `internal` with `data.notSent`
-   * if the peer is not connected.
+   * @throws The peer's error; `outcome-unknown` on a timeout or a disconnect after sending; `internal` with
+   * `data.notSent` if the peer is not connected.
    */
   request(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown>
   /** Publishes gossip to all connected peers, or to `to`. Disconnected peers do not receive it later. */

@@ -5,21 +5,28 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAddress, type Address, type DnsResolver } from './address.ts'
 import type { ProbeResult } from './port.ts'
 
-/** How long a TCP probe of a peer's port may take. On a timeout the result is `unknown`, not a detected crash. */
+/**
+ * How long a TCP probe of a peer's port may take. On a timeout the result is `unknown`, not a detected crash.
+ */
 const probeTimeoutMs = 500
 /** The multistream-select 1.0 header that every dialer sends first. A live node echoes it. */
 const greeting = '\x13/multistream/1.0.0\n'
-/** The delay before probing again after a connection reset. A dying process resets connections, then refuses them. */
+/**
+ * The delay before probing again after a connection reset. A dying process resets connections, then refuses
+ * them.
+ */
 const retryDelayMs = 5
 
-/** Error codes that mean this machine has no route to the address, typically because it lacks that IP version. */
+/**
+ * Error codes that mean this machine has no route to the address, typically because it lacks that IP version.
+ */
 const noRouteCodes: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 type Attempt = ProbeResult | 'no-route' | 'reset'
 
 /**
- * Probes all IP addresses of the host, since the node may listen on only one. Returns `refused` only if every routable
- * address refuses.
+ * Probes all IP addresses of the host, since the node may listen on only one. Returns `refused` only if every
+ * routable address refuses.
  */
 export async function probe(p2p: string, resolver: DnsResolver): Promise<ProbeResult> {
   const deadlineMs = performance.now() + probeTimeoutMs
@@ -32,7 +39,10 @@ export async function probe(p2p: string, resolver: DnsResolver): Promise<ProbeRe
   )
 }
 
-/** Probes one IP address. Retries a connection that is accepted and then reset, which indicates a dying process. */
+/**
+ * Probes one IP address. Retries a connection that is accepted and then reset, which indicates a dying
+ * process.
+ */
 async function probeAddress(address: Address, untilMs: number): Promise<ProbeResult | 'no-route'> {
   for (let leftMs = untilMs - performance.now(); leftMs > 0; leftMs = untilMs - performance.now()) {
     const result = await attempt(address, leftMs)

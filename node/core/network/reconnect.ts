@@ -4,13 +4,19 @@ import { exponentialDelayMs } from '../../util/timing.ts'
 
 /** Jitter for the first dials, so that nodes that start together don't all dial at once. */
 const initialJitterMs = 100
-/** How long to wait before dialing a new member. That member dials first, so waiting avoids a second connection. */
+/**
+ * How long to wait before dialing a new member. That member dials first, so waiting avoids a second
+ * connection.
+ */
 const newcomerWaitMs = 1_000
 /** The maximum is low, because dials in a data center are cheap and a healed link should be used soon. */
 const backoff = { minMs: 100, maxMs: 2_000 }
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000
-/** The delay before redialing a peer after a rejected handshake. It is long, as the fix usually needs an operator. */
+/**
+ * The delay before redialing a peer after a rejected handshake. It is long, as the fix usually needs an
+ * operator.
+ */
 const rejectedDelayMs = 3_000
 
 type ReconnectorOptions = {
@@ -76,7 +82,9 @@ export class Reconnector {
     }
   }
 
-  /** Peers whose last dial failed or whose connection closed. Excludes new peers until their first dial ends. */
+  /**
+   * Peers whose last dial failed or whose connection closed. Excludes new peers until their first dial ends.
+   */
   get disconnected(): MemberId[] {
     return [...this.#targets].filter(([, target]) => target.isDisconnected).map(([id]) => id)
   }
@@ -102,7 +110,9 @@ export class Reconnector {
     target.isDisconnected = false
   }
 
-  /** Schedules a redial after the peer's last connection closed. `wasRejected`: the handshake was rejected. */
+  /**
+   * Schedules a redial after the peer's last connection closed. `wasRejected`: the handshake was rejected.
+   */
   onDisconnected(id: MemberId, wasRejected: boolean): void {
     const target = this.#targets.get(id)
     if (target === undefined || !this.#running) return
@@ -141,7 +151,8 @@ export class Reconnector {
 
   #dial(target: Target): void {
     const { hasConnection, dial, logger } = this.#options
-    // Skip a peer that is being dialed or is connected. If its connection closes, `onDisconnected` schedules a dial.
+    // Skip a peer that is being dialed or is connected. If its connection closes, `onDisconnected` schedules
+    // a dial.
     if (target.isDialing || hasConnection(target.peer.id)) return
     target.isDialing = true
     target.attempts += 1

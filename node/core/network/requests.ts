@@ -6,7 +6,10 @@ import { errorFromWire, formatIssues, type WireError, type RawRequest } from './
 import type { Pipe } from './link.ts'
 import type { PeerTable } from './peer-table.ts'
 
-/** Maximum outstanding requests per link, about one second of peak load. Further requests fail with `overloaded`. */
+/**
+ * Maximum outstanding requests per link, about one second of peak load. Further requests fail with
+ * `overloaded`.
+ */
 const pendingRequestsMax = 4_096
 
 type PendingRequest = {
@@ -35,7 +38,10 @@ export class PendingRequests {
     this.#pipe = pipe
   }
 
-  /** Sends a request. @throws The peer's error, a `notSentError`, or `outcome-unknown` on a timeout. */
+  /**
+   * Sends a request.
+   * @throws The peer's error, a `notSentError`, or `outcome-unknown` on a timeout.
+   */
   send(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
     if (this.#pending.size >= pendingRequestsMax)
       return Promise.reject(notSentError('overloaded', 'too many outstanding requests to this peer'))
@@ -63,7 +69,8 @@ export class PendingRequests {
     const parsed = compiled(pending.responseSchema).safeParse(value)
     if (parsed.success) return pending.resolve(parsed.data)
     const reason = formatIssues(parsed.error)
-    // Log a warning, because if all members send this malformed response, the caller's retries can never succeed.
+    // Log a warning, because if all members send this malformed response, the caller's retries can never
+    // succeed.
     this.#table.logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
     pending.reject(
       new SoukError('outcome-unknown', `the response to ${pending.kind} is malformed: ${reason}`),

@@ -67,7 +67,9 @@ export class RpcRouter {
     this.#transport.publish(name, message, to)
   }
 
-  /** Registers the only handler of a topic. `from` is the message's author, not the peer that forwarded it. */
+  /**
+   * Registers the only handler of a topic. `from` is the message's author, not the peer that forwarded it.
+   */
   subscribe<Message>(
     { name }: Topic<Message>,
     handler: (message: Message, from: MemberId) => GossipVerdict,

@@ -14,9 +14,13 @@ import type { Link, Pipe, PipeResult } from './link.ts'
 import type { PeerTable } from './peer-table.ts'
 import type { Lane } from './port.ts'
 
-/** A frame of each kind is dropped if the send queue already holds more than this many times the maximum frame size. */
+/**
+ * A frame of each kind is dropped if the send queue already holds more than this many times the maximum frame
+ * size.
+ */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
-  // Raft and gossip frames have the lowest limit, because they are resent. It fits two frames of the maximum size.
+  // Raft and gossip frames have the lowest limit, because they are resent. It fits two frames of the maximum
+  // size.
   raft: 2,
   gossip: 2,
   request: 3,
@@ -59,8 +63,8 @@ export class StreamPipe implements Pipe {
   constructor(options: StreamPipeOptions) {
     this.#options = options
     this.#stream = options.stream
-    // Resume writing when the stream has drained. Our flush is deferred so that it runs after libp2p has flushed its
-    // buffer.
+    // Resume writing when the stream has drained. Our flush is deferred so that it runs after libp2p has
+    // flushed its buffer.
     this.#stream.addEventListener('drain', () => this.#scheduleFlush())
     this.#stream.addEventListener('close', () => this.#end('the stream closed'))
     this.#stream.addEventListener('remoteCloseWrite', () => this.#end('the peer closed the stream'))

@@ -268,8 +268,8 @@ class Libp2pTransport implements Transport {
   }
 
   /**
-   * Dials `p2p`, or joins a dial to it that is in flight. A joining node may dial an address twice: once from `--join`, and
-   * again when it learns that a member has that address.
+   * Dials `p2p`, or joins a dial to it that is in flight. A joining node may dial an address twice: once from
+   * `--join`, and again when it learns that a member has that address.
    */
   #connect(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
     if (peer !== null) return this.#dials.get(p2p) ?? this.#open(p2p, peer, timeoutMs)
@@ -333,14 +333,20 @@ class Libp2pTransport implements Transport {
     this.#gossip ??= new Gossip(options, cluster, Object.keys(handlers.protocol.topics))
   }
 
-  /** Delays a gossip stream until the handshake completes. Throws if the peer has not proved the cluster secret. */
+  /**
+   * Delays a gossip stream until the handshake completes. Throws if the peer has not proved the cluster
+   * secret.
+   */
   async #awaitHandshake(connection: Connection): Promise<void> {
     const entry = this.#connections.findEntry(connection)
     if (entry?.isAuthenticated !== true) throw new Error('the peer is not authenticated')
     await entry.opened.promise
   }
 
-  /** Periodically pings idle connections and reopens broken gossip streams, which gossipsub does not do itself. */
+  /**
+   * Periodically pings idle connections and reopens broken gossip streams, which gossipsub does not do
+   * itself.
+   */
   #scheduleMaintenance(): void {
     this.#cancelMaintenance = this.#options.clock.timer(maintenanceIntervalMs, () => {
       this.#connections.pingIdle()

@@ -40,8 +40,8 @@ function getSuffrage(config: RaftConfig, member: MemberId): Suffrage {
 }
 
 /**
- * Returns whether `next` changes exactly one member, so that old and new quorums overlap (dissertation 4.1). A new member
- * must be a learner before it becomes a voter, so that it can catch up (4.2.1).
+ * Returns whether `next` changes exactly one member, so that old and new quorums overlap (dissertation 4.1).
+ * A new member must be a learner before it becomes a voter, so that it can catch up (4.2.1).
  */
 export function isAllowedChange(current: RaftConfig, next: RaftConfig): boolean {
   if (!isWellFormed(next)) return false

@@ -1,4 +1,6 @@
-/** Elections: pre-vote, leader stickiness and fast failover (Raft 5.2 and 5.4.1; dissertation 4.2.3 and 9.6). */
+/**
+ * Elections: pre-vote, leader stickiness and fast failover (Raft 5.2 and 5.4.1; dissertation 4.2.3 and 9.6).
+ */
 
 import type { MemberId } from '../../util/ids.ts'
 import { revertConfig } from './proposals.ts'
@@ -7,16 +9,24 @@ import { becomeCandidate, becomeFollower, becomePreCandidate, becomePrimary } fr
 import type { RaftState } from './state.ts'
 import type { MessageOfKind } from './types.ts'
 
-/** After the first report that the primary is down, a voter waits a random 0 to this many ticks, then campaigns. */
+/**
+ * After the first report that the primary is down, a voter waits a random 0 to this many ticks, then
+ * campaigns.
+ */
 const goneSpreadTicks = 1
-/** Reports that the primary is down, and losses of the quorum, count as repeats if less than this many election timeouts apart. */
+/**
+ * Reports that the primary is down, and losses of the quorum, count as repeats if less than this many
+ * election timeouts apart.
+ */
 const goneMemoryTimeouts = 10
-/** The initial backoff between campaigns after the primary was reported down. It doubles with each attempt. */
+/**
+ * The initial backoff between campaigns after the primary was reported down. It doubles with each attempt.
+ */
 const retryTicks = 2
 
 /**
- * Voters may campaign. So may a member whose removal is uncommitted, because it may be needed to commit that removal
- * (dissertation 4.2.2, Figure 4.6).
+ * Voters may campaign. So may a member whose removal is uncommitted, because it may be needed to commit that
+ * removal (dissertation 4.2.2, Figure 4.6).
  */
 function mayCampaign(core: RaftState): boolean {
   if (!core.canLead || core.config.voters.length === 0) return false
@@ -25,8 +35,8 @@ function mayCampaign(core: RaftState): boolean {
 }
 
 /**
- * Sets whether this member may become primary. If not, it still counts ticks, so that it notices a silent primary and can
- * vote for a successor.
+ * Sets whether this member may become primary. If not, it still counts ticks, so that it notices a silent
+ * primary and can vote for a successor.
  */
 export function setCanLead(core: RaftState, can: boolean): void {
   if (can && !core.canLead) core.resetElectionTimer()
@@ -35,8 +45,8 @@ export function setCanLead(core: RaftState, can: boolean): void {
 }
 
 /**
- * Leader stickiness: a member ignores candidates for the minimum election timeout after it last heard from a primary
- * (dissertation 4.2.3). The lease depends on this.
+ * Leader stickiness: a member ignores candidates for the minimum election timeout after it last heard from a
+ * primary (dissertation 4.2.3). The lease depends on this.
  */
 function isSticky(core: RaftState): boolean {
   if (core.role === 'primary') return true
@@ -47,7 +57,8 @@ function isSticky(core: RaftState): boolean {
 export function tickElection(core: RaftState): void {
   core.ticksSincePrimary += 1
   if (!mayCampaign(core)) {
-    // Forget a primary that has gone silent. Starting a campaign does that too, but this member may not campaign.
+    // Forget a primary that has gone silent. Starting a campaign does that too, but this member may not
+    // campaign.
     if (core.ticksSincePrimary >= core.options.electionTicksMax) core.primary = null
     return
   }
@@ -91,7 +102,10 @@ export function requestPreVote(core: RaftState, to: MemberId): void {
   core.send(to, { kind: 'pre-vote', term: core.term + 1, lastIndex, lastTerm })
 }
 
-/** Starts an election. With `transfer` (the primary asked for it), voters vote even though the primary is alive. */
+/**
+ * Starts an election. With `transfer` (the primary asked for it), voters vote even though the primary is
+ * alive.
+ */
 export function campaign(core: RaftState, transfer: boolean): void {
   becomeCandidate(core)
   setRetryTimer(core)
@@ -105,7 +119,10 @@ export function campaign(core: RaftState, transfer: boolean): void {
   }
 }
 
-/** Sets the timer for the next campaign. If the primary was reported down, it starts short and doubles each time. */
+/**
+ * Sets the timer for the next campaign. If the primary was reported down, it starts short and doubles each
+ * time.
+ */
 function setRetryTimer(core: RaftState): void {
   if (core.fastRetries !== null) {
     const ticks = retryTicks * 2 ** core.fastRetries
@@ -120,12 +137,14 @@ function setRetryTimer(core: RaftState): void {
 }
 
 /**
- * Handles a report that `member` is down. If it was the primary, this member accepts candidates again and campaigns after a
- * short random delay. The delay grows on repeated reports, so a flapping link causes no election storm.
+ * Handles a report that `member` is down. If it was the primary, this member accepts candidates again and
+ * campaigns after a short random delay. The delay grows on repeated reports, so a flapping link causes no
+ * election storm.
  */
 export function peerGone(core: RaftState, member: MemberId): void {
   if (core.role === 'primary') {
-    // If a firewall rejects the link, the member believes the same of this node, and votes without waiting for the lease.
+    // If a firewall rejects the link, the member believes the same of this node, and votes without waiting
+    // for the lease.
     core.progress.get(member)?.gone()
     core.lease.suspend()
     return
@@ -147,7 +166,8 @@ export function peerGone(core: RaftState, member: MemberId): void {
 
 /** Grants a pre-vote if no primary was heard from recently and the candidate's log is up to date. */
 export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKind<'pre-vote'>): void {
-  // A primary does not campaign, so it has stepped down and has no lease, however late its last heartbeat arrived.
+  // A primary does not campaign, so it has stepped down and has no lease, however late its last heartbeat
+  // arrived.
   if (from === core.primary && message.term > core.term) {
     core.primary = null
     core.fastRetries = 0
@@ -160,8 +180,9 @@ export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKin
 }
 
 /**
- * Avoids a split vote by deferring this member's campaign after it granted a pre-vote. Between two pre-candidates, the one
- * with the newer log, or else the lower id, goes first. This affects only timing, never safety.
+ * Avoids a split vote by deferring this member's campaign after it granted a pre-vote. Between two
+ * pre-candidates, the one with the newer log, or else the lower id, goes first. This affects only timing,
+ * never safety.
  */
 function yieldToRival(core: RaftState, rival: MemberId, message: MessageOfKind<'pre-vote'>): void {
   if (core.role === 'follower' && core.fastRetries !== null) {
@@ -213,8 +234,9 @@ function tallyVote(core: RaftState, from: MemberId, granted: boolean, won: () =>
 }
 
 /**
- * Returns whether to ignore a vote request: if a primary was heard from recently, or the sender is a non-member with a
- * stale log. An up-to-date non-member may be a new voter whose configuration entry has not arrived.
+ * Returns whether to ignore a vote request: if a primary was heard from recently, or the sender is a
+ * non-member with a stale log. An up-to-date non-member may be a new voter whose configuration entry has not
+ * arrived.
  */
 export function ignoresVote(core: RaftState, from: MemberId, message: MessageOfKind<'vote'>): boolean {
   if (message.transfer) return false
@@ -223,15 +245,18 @@ export function ignoresVote(core: RaftState, from: MemberId, message: MessageOfK
   return !isKnown && !core.log.isUpToDate(message.lastIndex, message.lastTerm)
 }
 
-/** Campaigns immediately at the request of the current primary, which is transferring its role (dissertation 3.10). */
+/**
+ * Campaigns immediately at the request of the current primary, which is transferring its role (dissertation
+ * 3.10).
+ */
 export function onTimeoutNow(core: RaftState, from: MemberId): void {
   if (core.role !== 'follower' || core.primary !== from || !mayCampaign(core)) return
   campaign(core, true)
 }
 
 /**
- * Steps down if no quorum responded within the maximum election timeout (dissertation 6.2). If an uncommitted membership
- * change lost the quorum, the primary reverts it instead, because no successor could be elected.
+ * Steps down if no quorum responded within the maximum election timeout (dissertation 6.2). If an uncommitted
+ * membership change lost the quorum, the primary reverts it instead, because no successor could be elected.
  */
 export function checkQuorum(core: RaftState): void {
   const { electionTicksMax } = core.options
@@ -246,8 +271,8 @@ export function checkQuorum(core: RaftState): void {
   const canRevert = core.hasCommittedInTerm && isMajority(core.configs.committed.voters, mayBeActive)
   if (canRevert) return revertConfig(core)
   becomeFollower(core, core.term, null)
-  // An election timeout has passed already, and this member's log may be the only one that can win. After a repeated
-  // loss it waits like the others, because its own link may be flapping.
+  // An election timeout has passed already, and this member's log may be the only one that can win. After a
+  // repeated loss it waits like the others, because its own link may be flapping.
   if (core.tick - core.lastQuorumLossTick >= goneMemoryTimeouts * electionTicksMax) core.fireElectionIn(1)
   core.lastQuorumLossTick = core.tick
 }

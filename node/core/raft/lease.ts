@@ -1,12 +1,12 @@
 /**
- * The primary keeps the send times of at most this many unacknowledged heartbeat rounds. Beyond that it forgets every
- * second one, so the lease may be counted from an earlier round, which only shortens it.
+ * The primary keeps the send times of at most this many unacknowledged heartbeat rounds. Beyond that it
+ * forgets every second one, so the lease may be counted from an earlier round, which only shortens it.
  */
 const roundsMax = 1024
 
 /**
- * The primary's lease (dissertation 6.4.1). It runs from the send time of the latest heartbeat round that a quorum
- * acknowledged.
+ * The primary's lease (dissertation 6.4.1). It runs from the send time of the latest heartbeat round that a
+ * quorum acknowledged.
  */
 export class Lease {
   readonly #leaseMs: number
@@ -14,7 +14,10 @@ export class Lease {
   /** The send times of recent heartbeat rounds, oldest first. */
   #rounds: { round: number; sentAtMs: number }[] = []
   #untilMs = -Infinity
-  /** The first heartbeat round that may extend the lease. Earlier ones were sent before the lease was given up. */
+  /**
+   * The first heartbeat round that may extend the lease. Earlier ones were sent before the lease was given
+   * up.
+   */
   #firstValidRound = 1
 
   constructor(leaseMs: number) {
@@ -38,7 +41,9 @@ export class Lease {
     return this.#latestRound
   }
 
-  /** Extends the lease after a quorum acknowledged `round`, using the latest recorded round at or before it. */
+  /**
+   * Extends the lease after a quorum acknowledged `round`, using the latest recorded round at or before it.
+   */
   confirm(round: number): void {
     let position = this.#rounds.length - 1
     while (position >= 0 && (this.#rounds[position]?.round ?? 0) > round) position -= 1

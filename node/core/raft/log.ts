@@ -4,7 +4,9 @@ import type { LogEntry, LogReader } from './types.ts'
 
 /** The number of committed entries cached in memory: about 100 ms at the target peak throughput. */
 export const tailEntriesMax = 4096
-/** The size limit of the in-memory cache of log entries. It applies when entries are large, as in an import. */
+/**
+ * The size limit of the in-memory cache of log entries. It applies when entries are large, as in an import.
+ */
 const tailBytesMax = 8 * 1024 * 1024
 /** Added to the estimated size of each log entry, so that empty entries also count toward size limits. */
 const entryOverheadBytes = 48
@@ -18,10 +20,16 @@ export function entrySizeBytes(entry: LogEntry): number {
   return entry.data.length + entryOverheadBytes
 }
 
-/** The Raft core's view of the log: stable entries on disk, plus a tail in memory (like etcd/raft's `log_unstable.go`). */
+/**
+ * The Raft core's view of the log: stable entries on disk, plus a tail in memory (like etcd/raft's
+ * `log_unstable.go`).
+ */
 export class RaftLog {
   readonly #reader: LogReader
-  /** The newest entries, kept in memory. `#tail[#head]` has log index `#tailFirst`; older ones are read from disk. */
+  /**
+   * The newest entries, kept in memory. `#tail[#head]` has log index `#tailFirst`; older ones are read from
+   * disk.
+   */
   #tail: LogEntry[] = []
   #head = 0
   #tailBytes = 0
@@ -124,7 +132,10 @@ export class RaftLog {
     this.#stableIndex = Math.min(this.#stableIndex, index - 1)
   }
 
-  /** Marks the log as durable through `index`. Does nothing if that entry has since been replaced (another term). */
+  /**
+   * Marks the log as durable through `index`. Does nothing if that entry has since been replaced (another
+   * term).
+   */
   persisted(index: LogIndex, term: Term): void {
     if (index > this.#stableIndex && this.termAt(index) === term) this.#stableIndex = index
   }
@@ -162,8 +173,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns the highest index up to `index` whose term is at most `term`, which is where two logs may still match (Raft
-   * 5.3; etcd/raft's `findConflictByTerm`). The logs are known to match at `floor`.
+   * Returns the highest index up to `index` whose term is at most `term`, which is where two logs may still
+   * match (Raft 5.3; etcd/raft's `findConflictByTerm`). The logs are known to match at `floor`.
    */
   findConflict(index: LogIndex, term: Term, floor: LogIndex): LogIndex {
     let at = Math.min(index, this.#lastIndex)

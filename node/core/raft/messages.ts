@@ -19,7 +19,9 @@ export function onMessage(core: RaftState, from: MemberId, message: RaftMessage)
   dispatch(core, from, message)
 }
 
-/** Rejects a request from an older term, which tells its sender the current term. Stale replies are dropped. */
+/**
+ * Rejects a request from an older term, which tells its sender the current term. Stale replies are dropped.
+ */
 function rejectStale(core: RaftState, from: MemberId, message: RaftMessage): void {
   const { term, log } = core
   switch (message.kind) {
@@ -51,7 +53,10 @@ function rejectStale(core: RaftState, from: MemberId, message: RaftMessage): voi
   }
 }
 
-/** Handles a message with a higher term, usually by adopting that term. Returns false if the message must be ignored. */
+/**
+ * Handles a message with a higher term, usually by adopting that term. Returns false if the message must be
+ * ignored.
+ */
 function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage): boolean {
   switch (message.kind) {
     case 'pre-vote':
@@ -80,7 +85,10 @@ function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage)
   return true
 }
 
-/** Returns whether this primary got a reply from a removed member, which must not depose it (dissertation 4.2.3). */
+/**
+ * Returns whether this primary got a reply from a removed member, which must not depose it (dissertation
+ * 4.2.3).
+ */
 function isNonMemberReply(core: RaftState, from: MemberId): boolean {
   return core.role === 'primary' && !core.progress.has(from)
 }

@@ -69,7 +69,10 @@ export class Progress {
     this.#inflightBytes += sizeBytes
   }
 
-  /** Records that the member has persisted the log through `index`. Stale and duplicate replies have no effect. */
+  /**
+   * Records that the member has persisted the log through `index`. Stale and duplicate replies have no
+   * effect.
+   */
   matched(index: LogIndex): void {
     if (index > this.matchIndex) this.matchIndex = index
     this.nextIndex = Math.max(this.nextIndex, this.matchIndex + 1)
@@ -104,8 +107,9 @@ export class Progress {
   }
 
   /**
-   * Returns whether appends sent before heartbeat `round` were lost. Connections deliver in order, so they were lost if
-   * they are still unacknowledged and `matchIndex` has not moved since the previous heartbeat reply.
+   * Returns whether appends sent before heartbeat `round` were lost. Connections deliver in order, so they
+   * were lost if they are still unacknowledged and `matchIndex` has not moved since the previous heartbeat
+   * reply.
    */
   lostAppends(round: number): boolean {
     const stalled = this.#matchAtHeartbeat === this.matchIndex

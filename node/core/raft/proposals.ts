@@ -7,7 +7,9 @@ import type { EntryKind, RaftConfig, RejectionReason } from './types.ts'
 
 /** The limit of uncommitted entries: about half a second at the target peak throughput. */
 export const uncommittedEntriesMax = 16_384
-/** The primary rejects proposals while its uncommitted entries, which all stay in memory, exceed this size. */
+/**
+ * The primary rejects proposals while its uncommitted entries, which all stay in memory, exceed this size.
+ */
 const uncommittedBytesMax = 32 * 1024 * 1024
 
 function rejectionReason(core: RaftState): RejectionReason | null {
@@ -39,9 +41,9 @@ export function propose(core: RaftState, ref: number, data: string): void {
 }
 
 /**
- * Appends a membership change, or rejects it. Only one may be pending, and only after an entry of this term has committed.
- * Otherwise changes by two primaries could form disjoint quorums (Ongaro, "bug in single-server membership changes",
- * raft-dev, 10 July 2015).
+ * Appends a membership change, or rejects it. Only one may be pending, and only after an entry of this term
+ * has committed. Otherwise changes by two primaries could form disjoint quorums (Ongaro, "bug in
+ * single-server membership changes", raft-dev, 10 July 2015).
  */
 export function changeConfig(core: RaftState, ref: number, config: RaftConfig): void {
   let reason = rejectionReason(core)
@@ -56,8 +58,8 @@ export function changeConfig(core: RaftState, ref: number, config: RaftConfig): 
 }
 
 /**
- * Reverts an uncommitted membership change by appending the previous configuration. They differ by one voter, so their
- * quorums overlap (dissertation 4.1).
+ * Reverts an uncommitted membership change by appending the previous configuration. They differ by one voter,
+ * so their quorums overlap (dissertation 4.1).
  */
 export function revertConfig(core: RaftState): void {
   append(core, 'config', encodeConfig(core.configs.committed))

@@ -6,8 +6,8 @@ export function quorumSize(voterCount: number): number {
 }
 
 /**
- * Returns the highest value, such as a match index or a round, that a majority of voters has reached. Returns 0 without
- * voters.
+ * Returns the highest value, such as a match index or a round, that a majority of voters has reached. Returns
+ * 0 without voters.
  */
 export function reachedByMajority(
   voters: readonly MemberId[],
@@ -17,7 +17,10 @@ export function reachedByMajority(
   return reached[quorumSize(voters.length) - 1] ?? 0
 }
 
-/** Returns the highest index stored on a majority. It may be committed only if it is from the current term (Raft 5.4.2). */
+/**
+ * Returns the highest index stored on a majority. It may be committed only if it is from the current term
+ * (Raft 5.4.2).
+ */
 export function committedIndex(
   voters: readonly MemberId[],
   getMatchIndex: (voter: MemberId) => number,

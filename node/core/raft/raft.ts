@@ -34,7 +34,9 @@ import type {
 /** A learner within this many entries of the commit index counts as caught up. */
 const caughtUpEntriesMax = 256
 
-/** The Raft core of one member. It performs no I/O: `step` takes inputs and returns the effects to perform. */
+/**
+ * The Raft core of one member. It performs no I/O: `step` takes inputs and returns the effects to perform.
+ */
 export class Raft {
   readonly #core: RaftState
 
@@ -75,7 +77,10 @@ export class Raft {
     return this.#core.log.lastTerm
   }
 
-  /** The monotonic time at which the lease expires, or -Infinity without a lease. Compare it with a fresh clock reading. */
+  /**
+   * The monotonic time at which the lease expires, or -Infinity without a lease. Compare it with a fresh
+   * clock reading.
+   */
   get leaseUntilMs(): number {
     const { role, transfer, lease, nowMs } = this.#core
     return role === 'primary' && transfer === null ? lease.untilMs(nowMs) : -Infinity
@@ -122,12 +127,18 @@ export class Raft {
     return this.#core.log.entries(from, through, sizeBytesMax)
   }
 
-  /** Returns whether a snapshot adds anything to the log. Installing one that does not could drop acknowledged entries. */
+  /**
+   * Returns whether a snapshot adds anything to the log. Installing one that does not could drop acknowledged
+   * entries.
+   */
   wantsSnapshot(index: LogIndex, term: Term): boolean {
     return index > this.#core.commitIndex && this.#core.log.termAt(index) !== term
   }
 
-  /** Processes inputs in order and returns their effects. `nowMs` is monotonic time. It throws only `InvariantError`. */
+  /**
+   * Processes inputs in order and returns their effects. `nowMs` is monotonic time. It throws only
+   * `InvariantError`.
+   */
   step(inputs: readonly RaftInput[], nowMs: number): RaftEffects {
     const core = this.#core
     core.beginStep(nowMs)
@@ -142,8 +153,8 @@ export class Raft {
   }
 
   /**
-   * Extends the lease by the replies in `waiting`, and returns the heartbeats of a new round. The driver calls it while it
-   * waits for the disk, and passes `waiting` to a later step all the same.
+   * Extends the lease by the replies in `waiting`, and returns the heartbeats of a new round. The driver
+   * calls it while it waits for the disk, and passes `waiting` to a later step all the same.
    */
   renewLease(waiting: readonly RaftInput[], nowMs: number): RaftEffects['messages'] {
     const core = this.#core
@@ -228,18 +239,23 @@ function onSnapshotInstalled(core: RaftState, index: LogIndex, term: Term, confi
   if (index > core.commitIndex) core.commitThrough(index)
 }
 
-/** Runs the primary's work once at the end of a step, so that all inputs of the step are replicated as one batch. */
+/**
+ * Runs the primary's work once at the end of a step, so that all inputs of the step are replicated as one
+ * batch.
+ */
 function finishAsPrimary(core: RaftState): void {
   advanceCommit(core)
   driveTransfer(core, false)
   confirm(core)
   if (core.hasCommittedInTerm) {
     if (core.reads.wantsRound) broadcastHeartbeat(core)
-    // Let this step's heartbeat round confirm the waiting reads. That is safe, as it is sent after they all arrived.
+    // Let this step's heartbeat round confirm the waiting reads. That is safe, as it is sent after they all
+    // arrived.
     if (core.isRoundBroadcast) core.reads.attach(core.round(), core.commitIndex)
   }
   replicate(core)
-  // A sole voter is its own quorum, so it confirms the heartbeat round that just began without waiting for replies.
+  // A sole voter is its own quorum, so it confirms the heartbeat round that just began without waiting for
+  // replies.
   confirm(core)
   const isRemoved = core.pendingConfigIndex === 0 && !core.isVoter(core.self)
   if (!isRemoved) return
@@ -247,7 +263,9 @@ function finishAsPrimary(core: RaftState): void {
   becomeFollower(core, core.term, null)
 }
 
-/** Extends the lease and completes waiting reads, using the latest heartbeat round that a quorum acknowledged. */
+/**
+ * Extends the lease and completes waiting reads, using the latest heartbeat round that a quorum acknowledged.
+ */
 function confirm(core: RaftState): void {
   const round = confirmedRound(core)
   core.lease.confirm(round)

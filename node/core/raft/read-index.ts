@@ -1,6 +1,9 @@
 import type { LogIndex } from '../../util/ids.ts'
 
-/** The limit of pending linearizable reads. More are rejected, so that a partitioned primary does not accumulate them. */
+/**
+ * The limit of pending linearizable reads. More are rejected, so that a partitioned primary does not
+ * accumulate them.
+ */
 export const readsWaitingMax = 16_384
 
 type Batch = { round: number; index: LogIndex; refs: number[] }
@@ -21,12 +24,17 @@ export class ReadQueue {
     return true
   }
 
-  /** Whether a heartbeat round should be sent: reads are queued, and no round for earlier reads is in flight. */
+  /**
+   * Whether a heartbeat round should be sent: reads are queued, and no round for earlier reads is in flight.
+   */
   get wantsRound(): boolean {
     return this.#fresh.length > 0 && this.#batches.length === 0
   }
 
-  /** Makes the queued reads wait for heartbeat `round`, which is about to be sent. `index` is the commit index. */
+  /**
+   * Makes the queued reads wait for heartbeat `round`, which is about to be sent. `index` is the commit
+   * index.
+   */
   attach(round: number, index: LogIndex): void {
     if (this.#fresh.length === 0) return
     this.#batches.push({ round, index, refs: this.#fresh })

@@ -9,9 +9,14 @@ import { committedIndex, reachedByMajority } from './quorum.ts'
 import type { RaftState } from './state.ts'
 import type { LogEntry, MessageOfKind } from './types.ts'
 
-/** The size limit of an append. It keeps heartbeats and votes from queuing for more than a few milliseconds. */
+/**
+ * The size limit of an append. It keeps heartbeats and votes from queuing for more than a few milliseconds.
+ */
 export const appendBytesMax = 256 * 1024
-/** The limit of appends to one member per step, so that a member that catches up from disk does not delay the others. */
+/**
+ * The limit of appends to one member per step, so that a member that catches up from disk does not delay the
+ * others.
+ */
 const appendsPerStepMax = 4
 
 /** Sends each member its missing entries, as far as flow control allows, and the new commit index. */
@@ -54,7 +59,10 @@ function sendAppend(core: RaftState, member: MemberId, progress: Progress): bool
   return true
 }
 
-/** Builds an append. Members that need the same entries share one message object, so that it is encoded only once. */
+/**
+ * Builds an append. Members that need the same entries share one message object, so that it is encoded only
+ * once.
+ */
 function appendAfter(core: RaftState, previousIndex: LogIndex, previousTerm: Term): MessageOfKind<'append'> {
   const { term, commitIndex } = core
   const { message: other } = core.effects.messages.at(-1) ?? {}
@@ -69,7 +77,10 @@ function appendAfter(core: RaftState, previousIndex: LogIndex, previousTerm: Ter
   return { kind: 'append', term, previousIndex, previousTerm, entries, commitIndex, round }
 }
 
-/** Requests a snapshot for a member that replied recently. Otherwise pauses replication until the member replies. */
+/**
+ * Requests a snapshot for a member that replied recently. Otherwise pauses replication until the member
+ * replies.
+ */
 function wantSnapshot(core: RaftState, member: MemberId, progress: Progress): void {
   if (!progress.isRecent(core.tick, core.options.electionTicksMin)) {
     progress.becomeProbe(progress.nextIndex)
@@ -143,7 +154,9 @@ export function onSnapshotSent(core: RaftState, to: MemberId, ok: boolean, index
   progress.paused = !ok
 }
 
-/** Falls back to probing a member whose connection opened or closed, because appends in flight may be lost. */
+/**
+ * Falls back to probing a member whose connection opened or closed, because appends in flight may be lost.
+ */
 export function restartProgress(core: RaftState, member: MemberId, isConnected: boolean): void {
   const progress = core.progress.get(member)
   if (core.role !== 'primary' || progress === undefined || progress.state === 'snapshot') return
@@ -163,7 +176,10 @@ function perVoter(
   }
 }
 
-/** Advances the commit index. Only entries of the current term commit by counting replicas (Raft 5.4.2, Figure 8). */
+/**
+ * Advances the commit index. Only entries of the current term commit by counting replicas (Raft 5.4.2, Figure
+ * 8).
+ */
 export function advanceCommit(core: RaftState): void {
   const getMatchIndex = perVoter(core, core.log.stableIndex, (progress) => progress.matchIndex)
   const index = committedIndex(core.config.voters, getMatchIndex)
@@ -176,7 +192,10 @@ export function confirmedRound(core: RaftState): number {
   return reachedByMajority(core.config.voters, getAckedRound)
 }
 
-/** Returns whether an append's entries are contiguous, have non-decreasing terms, and hold valid configurations. */
+/**
+ * Returns whether an append's entries are contiguous, have non-decreasing terms, and hold valid
+ * configurations.
+ */
 export function isWellFormedAppend(message: MessageOfKind<'append'>): boolean {
   let { previousIndex: index, previousTerm: term } = message
   if (index < 0 || term > message.term || (index === 0 && term !== 0)) return false
@@ -224,7 +243,9 @@ export function onAppend(core: RaftState, from: MemberId, message: MessageOfKind
   })
 }
 
-/** Appends entries. It skips those already present, and truncates the log at the first conflict (Raft 5.3). */
+/**
+ * Appends entries. It skips those already present, and truncates the log at the first conflict (Raft 5.3).
+ */
 function appendEntries(core: RaftState, entries: readonly LogEntry[]): void {
   const { log } = core
   for (const entry of entries) {

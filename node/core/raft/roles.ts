@@ -51,7 +51,10 @@ function recordPrimaryContact(core: RaftState, primary: MemberId): void {
   core.fastRetries = null
 }
 
-/** Ends a leadership transfer on stepping down. It succeeded if a later term has a primary, and failed if the term is the same. */
+/**
+ * Ends a leadership transfer on stepping down. It succeeded if a later term has a primary, and failed if the
+ * term is the same.
+ */
 function endTransferByFollowing(core: RaftState): void {
   const transfer = core.transfer
   if (transfer === null) return
@@ -84,7 +87,10 @@ export function becomeCandidate(core: RaftState): void {
   core.votes = new Map([[core.self, true]])
 }
 
-/** Becomes primary and appends a no-op, whose commit also commits the entries of earlier terms (dissertation 6.4). */
+/**
+ * Becomes primary and appends a no-op, whose commit also commits the entries of earlier terms (dissertation
+ * 6.4).
+ */
 export function becomePrimary(core: RaftState): void {
   assert(core.role === 'candidate', 'only a candidate is elected')
   assert(core.primaryOfTerm === null, 'there is one primary in a term (Raft, Election Safety)')

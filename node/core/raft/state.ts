@@ -64,14 +64,19 @@ export class RaftState {
   votes = new Map<MemberId, boolean>()
   /** Whether the driver allows this member to become primary. */
   canLead = true
-  /** How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a flapping link. */
+  /**
+   * How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a
+   * flapping link.
+   */
   goneStreak = 0
   lastGoneTick = 0
   /** When this member last stepped down for lack of a quorum. */
   lastQuorumLossTick = -Infinity
   fastRetries: number | null = null
 
-  /** Each other member's replication progress. Like the fields below, it is meaningful only on the primary. */
+  /**
+   * Each other member's replication progress. Like the fields below, it is meaningful only on the primary.
+   */
   progress = new Map<MemberId, Progress>()
   heartbeatElapsedTicks = 0
   /** The index of the no-op that began this member's term. */
@@ -82,7 +87,10 @@ export class RaftState {
   transfer: Transfer | null = null
   /** The number of the heartbeat round that this step sends, or 0 if it has sent none yet. */
   #roundOfStep = 0
-  /** Whether this step sends a heartbeat to every member. Only then can a quorum acknowledge its heartbeat round. */
+  /**
+   * Whether this step sends a heartbeat to every member. Only then can a quorum acknowledge its heartbeat
+   * round.
+   */
   isRoundBroadcast = false
 
   effects: RaftEffects
@@ -142,8 +150,8 @@ export class RaftState {
   }
 
   /**
-   * Whether this member is primary and has committed an entry in its term. Only then does it know the true commit index
-   * (dissertation 4.1 and 6.4).
+   * Whether this member is primary and has committed an entry in its term. Only then does it know the true
+   * commit index (dissertation 4.1 and 6.4).
    */
   get hasCommittedInTerm(): boolean {
     return this.role === 'primary' && this.commitIndex >= this.termStartIndex
@@ -202,7 +210,9 @@ export class RaftState {
     this.configs.commitThrough(index)
   }
 
-  /** Subtracts newly committed entries from `uncommittedBytes`. Entries of earlier terms were never counted. */
+  /**
+   * Subtracts newly committed entries from `uncommittedBytes`. Entries of earlier terms were never counted.
+   */
   #releaseUncommittedBytes(through: LogIndex): void {
     let next = Math.max(this.commitIndex + 1, this.termStartIndex)
     while (next <= through) {

@@ -33,7 +33,10 @@ export function beginTransfer(core: RaftState, ref: number, to: MemberId | null)
   core.lease.drop()
 }
 
-/** Tells the next primary to campaign (`timeout-now`) once its log has caught up. `resend` repeats the message. */
+/**
+ * Tells the next primary to campaign (`timeout-now`) once its log has caught up. `resend` repeats the
+ * message.
+ */
 export function driveTransfer(core: RaftState, resend: boolean): void {
   const transfer = core.transfer
   if (core.role !== 'primary' || transfer === null || (transfer.timeoutNowSent && !resend)) return
@@ -48,8 +51,9 @@ export function driveTransfer(core: RaftState, resend: boolean): void {
 }
 
 /**
- * Aborts a primary transfer after an election timeout. If the target was already told to campaign (`timeout-now`), the
- * primary starts a new term itself. Otherwise the target could still win an election during the primary's lease.
+ * Aborts a primary transfer after an election timeout. If the target was already told to campaign
+ * (`timeout-now`), the primary starts a new term itself. Otherwise the target could still win an election
+ * during the primary's lease.
  */
 export function tickTransfer(core: RaftState): void {
   const transfer = core.transfer
@@ -62,7 +66,8 @@ export function tickTransfer(core: RaftState): void {
     core.transfer = null
     becomeFollower(core, core.term, null)
     campaign(core, true)
-    // Keep the transfer pending during the election just started, because the transfer's target may still win it.
+    // Keep the transfer pending during the election just started, because the transfer's target may still win
+    // it.
     core.transfer = transfer
   } else if (transfer.elapsedTicks >= electionTicksMin + electionTicksMax) {
     failTransfer(core)
@@ -75,8 +80,8 @@ function abortTransfer(core: RaftState): void {
 }
 
 /**
- * Asks the most up-to-date voter to campaign when the primary's own removal has committed, which saves an election timeout
- * (dissertation 4.2.2).
+ * Asks the most up-to-date voter to campaign when the primary's own removal has committed, which saves an
+ * election timeout (dissertation 4.2.2).
  */
 export function promptSuccessor(core: RaftState): void {
   const successor = bestSuccessor(core)

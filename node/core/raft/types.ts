@@ -1,6 +1,8 @@
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 
-/** A Raft configuration. Learners replicate but do not vote. It takes effect when appended (dissertation 4.1). */
+/**
+ * A Raft configuration. Learners replicate but do not vote. It takes effect when appended (dissertation 4.1).
+ */
 export type RaftConfig = { readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] }
 
 /** `command` and `config` entries hold JSON. An empty `noop` entry begins each term. */
@@ -14,8 +16,8 @@ export type LogEntry = {
 }
 
 /**
- * The largest plausible term increase: over a year of 20 elections per second. A larger one is a bug, and adopting it could
- * never be undone.
+ * The largest plausible term increase: over a year of 20 elections per second. A larger one is a bug, and
+ * adopting it could never be undone.
  */
 export const termsAheadMax = 2 ** 30
 
@@ -42,8 +44,8 @@ export interface LogReader {
 }
 
 /**
- * A Raft message. `term` is the sender's term, except in a pre-vote and a reply that grants it: those carry the proposed
- * next term, so that no term changes before an election can succeed (dissertation 9.6).
+ * A Raft message. `term` is the sender's term, except in a pre-vote and a reply that grants it: those carry
+ * the proposed next term, so that no term changes before an election can succeed (dissertation 9.6).
  */
 export type RaftMessage =
   | { kind: 'pre-vote'; term: Term; lastIndex: LogIndex; lastTerm: Term }
@@ -58,8 +60,8 @@ export type RaftMessage =
       entries: readonly LogEntry[]
       commitIndex: LogIndex
       /**
-       * A sequence number that replies echo. Once a quorum has echoed it, the sender knows that it was still primary when
-       * it sent this message, which renews its lease and confirms reads.
+       * A sequence number that replies echo. Once a quorum has echoed it, the sender knows that it was still
+       * primary when it sent this message, which renews its lease and confirms reads.
        */
       round: number
     }
@@ -68,8 +70,8 @@ export type RaftMessage =
       term: Term
       ok: boolean
       /**
-       * On success, the highest durable index that matches the primary's log. On rejection, the rejected `previousIndex`,
-       * which identifies stale rejections.
+       * On success, the highest durable index that matches the primary's log. On rejection, the rejected
+       * `previousIndex`, which identifies stale rejections.
        */
       matchIndex: LogIndex
       /** On rejection, a hint for where the logs may match (Raft 5.3). */
@@ -87,7 +89,10 @@ export type MessageOfKind<Kind extends RaftMessage['kind']> = Extract<RaftMessag
 /** A member's role. Souk calls Raft's leader the primary. */
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'primary'
 
-/** How the primary replicates to a member: searching for the match point, pipelining, or waiting for a snapshot. */
+/**
+ * How the primary replicates to a member: searching for the match point, pipelining, or waiting for a
+ * snapshot.
+ */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
 /** The primary's view of one member's replication progress. */
@@ -118,7 +123,10 @@ export type RaftInput =
   | { kind: 'transfer'; ref: number; to: MemberId | null }
   /** A snapshot transfer has ended. `index` is the last entry that the snapshot included. */
   | { kind: 'snapshot-sent'; to: MemberId; ok: boolean; index: LogIndex }
-  /** Sets whether this node may be primary (initially true). If not, it steps down, but still votes and acknowledges. */
+  /**
+   * Sets whether this node may be primary (initially true). If not, it steps down, but still votes and
+   * acknowledges.
+   */
   | { kind: 'can-lead'; can: boolean }
   /** This node installed a snapshot: the log now starts after `index`. */
   | { kind: 'snapshot-installed'; index: LogIndex; term: Term; config: RaftConfig }
@@ -145,8 +153,8 @@ export type RaftEffects = {
   /** If set, the entries at and after this index must be deleted before appending. */
   truncateFrom: LogIndex | null
   /**
-   * New log entries. They must be durable before any message is sent, except that a primary whose term is durable may
-   * replicate them meanwhile (dissertation 10.2.1). The driver then queues a `persisted` input.
+   * New log entries. They must be durable before any message is sent, except that a primary whose term is
+   * durable may replicate them meanwhile (dissertation 10.2.1). The driver then queues a `persisted` input.
    */
   append: LogEntry[]
   messages: { to: MemberId; message: RaftMessage }[]
@@ -173,8 +181,9 @@ export type RaftOptions = {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /**
-   * How long the primary's lease lasts after it sent a heartbeat that a quorum acknowledged. It must not exceed
-   * `electionTicksMin - 1` ticks minus clock drift, because a follower may count a tick right after the heartbeat.
+   * How long the primary's lease lasts after it sent a heartbeat that a quorum acknowledged. It must not
+   * exceed `electionTicksMin - 1` ticks minus clock drift, because a follower may count a tick right after
+   * the heartbeat.
    */
   readonly leaseMs: number
   /** Returns a uniformly distributed number in [0, 1). */

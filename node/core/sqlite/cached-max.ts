@@ -1,6 +1,9 @@
 import type { Connection } from './connection.ts'
 
-/** Caches the result of a `SELECT max(…)`. The table that owns the rows must call `invalidate` when it writes them. */
+/**
+ * Caches the result of a `SELECT max(…)`. The table that owns the rows must call `invalidate` when it writes
+ * them.
+ */
 export class CachedMax {
   readonly #connection: Connection
   readonly #sql: string

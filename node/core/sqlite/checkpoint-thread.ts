@@ -1,6 +1,6 @@
 /**
- * The worker thread that runs WAL checkpoints. It opens a connection per job, because SQLite removes the WAL only when the
- * last connection closes.
+ * The worker thread that runs WAL checkpoints. It opens a connection per job, because SQLite removes the WAL
+ * only when the last connection closes.
  */
 
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
@@ -12,8 +12,8 @@ import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 
 /**
- * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite reuses the WAL
- * from its start only when all of its pages are checkpointed.
+ * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite
+ * reuses the WAL from its start only when all of its pages are checkpointed.
  */
 const roundsMax = 4
 /** The thread takes 9 MB, so it ends after this long without a job. */

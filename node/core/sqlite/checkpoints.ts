@@ -3,17 +3,25 @@ import { Emitter } from '../../util/emitter.ts'
 
 /** A request to the checkpoint thread, which reports through the shared `state`. */
 export type CheckpointJob = { readonly file: string; readonly state: Int32Array }
-/** The values of `CheckpointJob.state`. The thread runs a job only if it is still `waiting`. `dropped` is a job that lost its thread. */
+/**
+ * The values of `CheckpointJob.state`. The thread runs a job only if it is still `waiting`. `dropped` is a
+ * job that lost its thread.
+ */
 export const checkpointStates = { idle: 0, waiting: 1, running: 2, failed: 3, dropped: 4 } as const
 const { idle, waiting, running, failed, dropped } = checkpointStates
 
 /** Emitted when the checkpoint thread can't start, or throws. That says nothing about the files. */
 export const checkpointThreadFailed = new Emitter<[error: unknown]>()
 
-/** The longest wait for the checkpoint thread. 64 MiB take a second or two, so a thread this slow is stuck. */
+/**
+ * The longest wait for the checkpoint thread. 64 MiB take a second or two, so a thread this slow is stuck.
+ */
 const waitMsMax = 30_000
 
-/** One thread serves all databases. `queued` counts its messages, and is negative once it has ended for lack of any. */
+/**
+ * One thread serves all databases. `queued` counts its messages, and is negative once it has ended for lack
+ * of any.
+ */
 let thread: { readonly worker: Worker; readonly queued: Int32Array } | null = null
 /** The states of the jobs that may not have ended. */
 const pending = new Set<Int32Array>()
@@ -68,7 +76,10 @@ export class Checkpointer {
     return Atomics.load(this.#state, 0) === failed
   }
 
-  /** Begins a checkpoint. If the last one lost its thread, this one blocks, so that the WAL stays bounded and wipes go on. */
+  /**
+   * Begins a checkpoint. If the last one lost its thread, this one blocks, so that the WAL stays bounded and
+   * wipes go on.
+   */
   begin(): void {
     if (Atomics.compareExchange(this.#state, 0, dropped, idle) === dropped) return this.#checkpointNow()
     for (const state of pending) if (!isPending(state)) pending.delete(state)
@@ -81,7 +92,10 @@ export class Checkpointer {
     }
   }
 
-  /** Blocks until the worker has closed the file, so that the file can be replaced. It cancels a job that has not begun. */
+  /**
+   * Blocks until the worker has closed the file, so that the file can be replaced. It cancels a job that has
+   * not begun.
+   */
   wait(): void {
     Atomics.compareExchange(this.#state, 0, waiting, idle)
     Atomics.wait(this.#state, 0, running, waitMsMax)

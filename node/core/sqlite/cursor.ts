@@ -16,7 +16,10 @@ export function encodeCursor(list: string, position: CursorPosition): string {
   return Buffer.from(JSON.stringify([list, position.key, position.id])).toString('base64url')
 }
 
-/** Decodes a pagination cursor. @throws `invalid-request` if it is malformed or belongs to another list. */
+/**
+ * Decodes a pagination cursor.
+ * @throws `invalid-request` if it is malformed or belongs to another list.
+ */
 export function decodeCursor(list: string, keyType: 'string' | 'number', cursor: string): CursorPosition {
   if (cursor.length > cursorLengthMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw invalidCursor()
   const parsed = tryParseJson(Buffer.from(cursor, 'base64url').toString('utf8'))

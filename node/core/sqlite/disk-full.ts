@@ -1,7 +1,9 @@
 import type { Logger } from '../../util/clock.ts'
 import { isSoukError, type SoukError } from '../../util/errors.ts'
 
-/** Runs a non-essential write. If the disk is full, logs `consequence` and returns false instead of throwing. */
+/**
+ * Runs a non-essential write. If the disk is full, logs `consequence` and returns false instead of throwing.
+ */
 export function ignoreDiskFull(logger: Logger, consequence: string, work: () => void): boolean {
   try {
     work()

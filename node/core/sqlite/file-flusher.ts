@@ -2,7 +2,10 @@ import { closeSync, fdatasyncSync, openSync } from 'node:fs'
 import { StorageError } from '../../util/errors.ts'
 import { fsyncOnOwnThread } from './fsync-threads.ts'
 
-/** Fsyncs one file of a database. Any failure is final, even ENOSPC, because the kernel may have dropped the dirty pages. */
+/**
+ * Fsyncs one file of a database. Any failure is final, even ENOSPC, because the kernel may have dropped the
+ * dirty pages.
+ */
 export class FileFlusher {
   readonly #databaseFile: string
   /** The kernel reports a write error once per descriptor, so fsyncs that may overlap must not share one. */
@@ -38,7 +41,9 @@ export class FileFlusher {
     }
   }
 
-  /** Closes the descriptors, which releases all POSIX locks of this process on the file, including SQLite's. */
+  /**
+   * Closes the descriptors, which releases all POSIX locks of this process on the file, including SQLite's.
+   */
   close(): void {
     for (const descriptor of Object.values(this.#descriptors)) closeSync(descriptor)
   }

@@ -1,6 +1,7 @@
 /**
- * Detects that another process deleted, replaced, or overwrote the files of an open database. SQLite does not: it keeps writing
- * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
+ * Detects that another process deleted, replaced, or overwrote the files of an open database. SQLite does
+ * not: it keeps writing through its descriptors, and every commit succeeds. File formats:
+ * https://www.sqlite.org/walformat.html
  */
 
 import { closeSync, fstatSync, openSync, readSync, statSync, type BigIntStats } from 'node:fs'
@@ -44,7 +45,9 @@ export class OpenFile {
     return fstatSync(this.#descriptor).size
   }
 
-  /** Closes the descriptor, which releases all POSIX locks of this process on the file, including SQLite's. */
+  /**
+   * Closes the descriptor, which releases all POSIX locks of this process on the file, including SQLite's.
+   */
   close(): void {
     closeSync(this.#descriptor)
   }
@@ -59,8 +62,8 @@ const walSaltOffset = 16
 const frameSaltOffset = 8
 const saltSizeBytes = 8
 /**
- * How much of the start of the database file is compared to detect an overwrite. It covers the header and the root pages of
- * the first tables, which nearly every checkpoint changes.
+ * How much of the start of the database file is compared to detect an overwrite. It covers the header and the
+ * root pages of the first tables, which nearly every checkpoint changes.
  */
 const sampleSizeBytes = 16 * 1024
 
@@ -73,11 +76,17 @@ type WalIndex = {
   readonly salt: Buffer
   /** The number of WAL frames that checkpoints have copied into the database file. */
   readonly backfilled: number
-  /** The WAL frame up to which a checkpoint has begun to copy. SQLite raises it before writing, and in crash recovery. */
+  /**
+   * The WAL frame up to which a checkpoint has begun to copy. SQLite raises it before writing, and in crash
+   * recovery.
+   */
   readonly backfillAttempted: number
 }
 
-/** Parses the header of the `-shm` file. Returns null if its two copies differ, which means a writer is updating it. */
+/**
+ * Parses the header of the `-shm` file. Returns null if its two copies differ, which means a writer is
+ * updating it.
+ */
 function parseWalIndex(bytes: Buffer): WalIndex | null {
   const copy = bytes.subarray(walIndexCopySizeBytes, 2 * walIndexCopySizeBytes)
   if (!bytes.subarray(0, walIndexCopySizeBytes).equals(copy)) return null
@@ -95,8 +104,9 @@ function parseWalIndex(bytes: Buffer): WalIndex | null {
 type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
 
 /**
- * Returns whether the database file changed without a legitimate writer. A checkpoint raises `backfillAttempted` before it
- * writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts the WAL, which changes `salt`.
+ * Returns whether the database file changed without a legitimate writer. A checkpoint raises
+ * `backfillAttempted` before it writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts
+ * the WAL, which changes `salt`.
  */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true
@@ -108,7 +118,10 @@ function isOverwritten(last: Observation, now: Observation): boolean {
   return isAtRest && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
 }
 
-/** The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after SQLite has. */
+/**
+ * The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after
+ * SQLite has.
+ */
 export class DatabaseFiles {
   readonly #database: OpenFile
   readonly #wal: OpenFile
@@ -122,7 +135,10 @@ export class DatabaseFiles {
     this.#findOverwrite()
   }
 
-  /** Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls. */
+  /**
+   * Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of
+   * system calls.
+   */
   findFailure(): UnlinkedFileError | CorruptDatabaseError | null {
     const loss = this.#database.findLoss() ?? this.#wal.findLoss() ?? this.#walIndex.findLoss()
     if (loss !== null) return loss
@@ -134,7 +150,9 @@ export class DatabaseFiles {
     for (const file of [this.#database, this.#wal, this.#walIndex]) file.close()
   }
 
-  /** Returns the file that another process overwrote, or null. It compares contents, so a `touch` is harmless. */
+  /**
+   * Returns the file that another process overwrote, or null. It compares contents, so a `touch` is harmless.
+   */
   #findOverwrite(): OpenFile | null {
     const header = this.#walIndex.read(0, walIndexSizeBytes)
     if (header.length < walIndexSizeBytes) return this.#walIndex
@@ -154,14 +172,17 @@ export class DatabaseFiles {
 
   #compare(last: Observation, now: Observation): OpenFile | null {
     const { index } = now
-    // Check an old frame as well as the newest. If another process truncated the WAL, SQLite keeps writing at its old
-    // offset, so new frames look intact while the earlier ones read as zeros.
+    // Check an old frame as well as the newest. If another process truncated the WAL, SQLite keeps writing at
+    // its old offset, so new frames look intact while the earlier ones read as zeros.
     const lastFrames = last.index.salt.equals(index.salt) ? last.index.frames : 0
     if (!this.#hasFrames(index, [lastFrames || 1, index.frames])) return this.#wal
     return isOverwritten(last, now) ? this.#database : null
   }
 
-  /** Checks that the header of the write-ahead log and the given frames, counted from 1, have the current salt. */
+  /**
+   * Checks that the header of the write-ahead log and the given frames, counted from 1, have the current
+   * salt.
+   */
   #hasFrames({ frames, pageSizeBytes, salt }: WalIndex, numbers: readonly number[]): boolean {
     const frameSizeBytes = frameHeaderSizeBytes + pageSizeBytes
     const offsets = numbers.map(

@@ -1,4 +1,7 @@
-/** The version of the format of data directories and backups, and what to tell an operator whose data has another. */
+/**
+ * The version of the format of data directories and backups, and what to tell an operator whose data has
+ * another.
+ */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { SoukError } from '../../util/errors.ts'
@@ -8,7 +11,9 @@ import { SoukError } from '../../util/errors.ts'
  * change is a migration.
  */
 export const formatVersion = 111
-/** The format of 1.0.0-rc.1. Every release restores its backups, and none reads its directories or its log. */
+/**
+ * The format of 1.0.0-rc.1. Every release restores its backups, and none reads its directories or its log.
+ */
 export const oldestBackupVersion = 109
 /** The last commit that reads each format that no release had. */
 const lastCommits: { readonly [version: number]: string } = {
@@ -63,14 +68,19 @@ function isBackupVersion(version: number): boolean {
   return version >= oldestBackupVersion && version <= formatVersion
 }
 
-/** Checks that this release restores a backup of `version`. @throws `invalid-request` */
+/**
+ * Checks that this release restores a backup of `version`.
+ * @throws `invalid-request`
+ */
 export function checkBackupVersion(version: number): void {
   if (isBackupVersion(version)) return
   const refusal = findFormatRefusal(version, 'create a new shop and import its catalog')
   throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
 }
 
-/** Yields the blocks of a backup's database with this release's format in the header. Migrations do the rest. */
+/**
+ * Yields the blocks of a backup's database with this release's format in the header. Migrations do the rest.
+ */
 export function* adoptBackup(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
   let isFirst = true
   for (const block of blocks) {
@@ -83,8 +93,9 @@ export function* adoptBackup(blocks: Iterable<Uint8Array>): Generator<Uint8Array
 }
 
 /**
- * Returns the format version of a database file, or null if the file is missing, damaged or not of `applicationId`. It reads
- * the header without SQLite, which would checkpoint the file's WAL. Call it only while this process has not opened the file.
+ * Returns the format version of a database file, or null if the file is missing, damaged or not of
+ * `applicationId`. It reads the header without SQLite, which would checkpoint the file's WAL. Call it only
+ * while this process has not opened the file.
  */
 export function readFormatVersion(path: string, applicationId: number): number | null {
   using stack = new DisposableStack()

@@ -1,6 +1,7 @@
 /**
- * Threads that do nothing but the fsyncs on which acknowledgements wait. `fs.fdatasync` would queue them in libuv's pool of
- * four, behind password hashes, name lookups, compression, native add-ons and all other file operations of the process.
+ * Threads that do nothing but the fsyncs on which acknowledgements wait. `fs.fdatasync` would queue them in
+ * libuv's pool of four, behind password hashes, name lookups, compression, native add-ons and all other file
+ * operations of the process.
  */
 
 import { fdatasync } from 'node:fs'
@@ -13,8 +14,9 @@ const spareIdleMs = 30_000
 const [idle, ended] = [-1, -2]
 
 /**
- * A script instead of a module, because loading a file would need libuv's pool, and a TypeScript compiler per thread. It
- * waits on shared memory, so an fsync needs no messages. A failed fsync ends the thread with its error.
+ * A script instead of a module, because loading a file would need libuv's pool, and a TypeScript compiler per
+ * thread. It waits on shared memory, so an fsync needs no messages. A failed fsync ends the thread with its
+ * error.
  */
 const script = `
   const { fdatasyncSync } = require('node:fs')
@@ -63,7 +65,8 @@ class FsyncThread {
     this.#isBusy = true
     // A pending `waitAsync` does not keep the process alive.
     this.#worker.ref()
-    // The notification for the previous fsync may arrive late, so only the slot tells that this one has ended.
+    // The notification for the previous fsync may arrive late, so only the slot tells that this one has
+    // ended.
     while (Atomics.load(this.#slot, 0) === descriptor) {
       if (this.#failure !== null) throw this.#failure
       await Atomics.waitAsync(this.#slot, 0, descriptor).value
@@ -74,8 +77,9 @@ class FsyncThread {
 }
 
 /**
- * Runs `fdatasync(2)` without waiting for any other work. It starts a thread if all are busy, so callers must bound their
- * concurrent calls. Rejects with the system's error. A thread that it starts as a spare ends after `idleMs` without work.
+ * Runs `fdatasync(2)` without waiting for any other work. It starts a thread if all are busy, so callers must
+ * bound their concurrent calls. Rejects with the system's error. A thread that it starts as a spare ends
+ * after `idleMs` without work.
  */
 export async function fsyncOnOwnThread(descriptor: number, idleMs = spareIdleMs): Promise<void> {
   for (const thread of threads) if (thread.claim(descriptor)) return await thread.flushed(descriptor)

@@ -4,7 +4,10 @@ import { afterBurst } from '../../util/timing.ts'
 import type { Connection, Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
-/** How long a `writeLater` write waits for others to share its fsync. A longer wait means more redo after a crash. */
+/**
+ * How long a `writeLater` write waits for others to share its fsync. A longer wait means more redo after a
+ * crash.
+ */
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000
@@ -17,7 +20,10 @@ type Database = Pick<Connection, 'flushed' | 'pendingRestart'> & {
   transaction(work: () => void, durability: Durability): void
 }
 
-/** Runs `work` in a transaction of its own, at once unless the WAL is restarting. Resolves when that is durable. */
+/**
+ * Runs `work` in a transaction of its own, at once unless the WAL is restarting. Resolves when that is
+ * durable.
+ */
 export async function writeDurably(database: Database, work: () => void): Promise<void> {
   const restart = database.pendingRestart()
   if (restart !== null) await restart
@@ -43,7 +49,10 @@ export class GroupCommit {
     this.#onDiskFull = onDiskFull
   }
 
-  /** The number of failed transactions. Callers watch it to avoid reusing a sequence number from a rolled-back write. */
+  /**
+   * The number of failed transactions. Callers watch it to avoid reusing a sequence number from a rolled-back
+   * write.
+   */
   get failures(): number {
     return this.#failures
   }
@@ -62,8 +71,8 @@ export class GroupCommit {
   }
 
   /**
-   * Defers a write that can be redone from the Raft log after a crash. It joins the next transaction, or starts one after a
-   * short delay. It is retried until it succeeds, and always precedes later writes.
+   * Defers a write that can be redone from the Raft log after a crash. It joins the next transaction, or
+   * starts one after a short delay. It is retried until it succeeds, and always precedes later writes.
    */
   writeLater(work: () => void): Promise<void> {
     return new Promise((resolve) => {

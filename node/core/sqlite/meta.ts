@@ -36,8 +36,8 @@ export class Meta {
   }
 
   /**
-   * Like `set`, but inside `transaction` the row is written only once, at the end. Use it for a counter that many commands
-   * of a batch change. No SQL statement or trigger may read the key.
+   * Like `set`, but inside `transaction` the row is written only once, at the end. Use it for a counter that
+   * many commands of a batch change. No SQL statement or trigger may read the key.
    */
   setAtCommit(key: string, value: unknown): void {
     if (this.#unwritten === null) return this.set(key, value)
@@ -46,7 +46,8 @@ export class Meta {
 
   /** Runs `work` like `Connection.transaction`, and writes the values of `setAtCommit` before the commit. */
   transaction<T>(work: () => T, durability?: Durability): T {
-    // The values of an enclosing transaction must be written before the savepoint, so that they survive its rollback.
+    // The values of an enclosing transaction must be written before the savepoint, so that they survive its
+    // rollback.
     this.#writeUnwritten()
     const enclosing = this.#unwritten
     this.#unwritten = new Map()

@@ -4,12 +4,14 @@ import type Database from 'better-sqlite3'
 import type { Connection } from './connection.ts'
 
 /**
- * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file. A
- * module's first migration creates its tables, and always counts as additive.
+ * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still
+ * use the file. A module's first migration creates its tables, and always counts as additive.
  */
 export type Migration = string | { readonly additive: string }
 
-/** The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`. */
+/**
+ * The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`.
+ */
 export type Migrations = { readonly [module: string]: readonly Migration[] }
 
 /** A module's schema `version`. A release whose own version is `readable_since` or later can use the file. */
@@ -42,7 +44,10 @@ export function findNewerSchema(database: Database.Database, migrations: Migrati
   return null
 }
 
-/** Runs the migrations that the file lacks in one transaction, so that the previous release can use it after a failure. */
+/**
+ * Runs the migrations that the file lacks in one transaction, so that the previous release can use it after a
+ * failure.
+ */
 export function migrate(database: Database.Database, migrations: Migrations): void {
   const rows = new Map(readRows(database).map((row) => [row.module, row]))
   const pending = Object.entries(migrations).filter(

@@ -1,6 +1,7 @@
 /**
- * Overwrites the bytes of b-tree pages that hold no row, by the documented format (https://sqlite.org/fileformat2.html, section
- * 1.6). `secure_delete` is not enough: when SQLite rebuilds a page, old copies of its rows stay in the page's unallocated space
+ * Overwrites the bytes of b-tree pages that hold no row, by the documented format
+ * (https://sqlite.org/fileformat2.html, section 1.6). `secure_delete` is not enough: when SQLite rebuilds a
+ * page, old copies of its rows stay in the page's unallocated space
  * (findings/sqlite-secure-delete-leftovers.sh).
  */
 
@@ -29,7 +30,10 @@ type Layout = PageType & {
   readonly fragmentedBytes: number
 }
 
-/** Parses a b-tree page header. Returns null if the page is not a b-tree page, or the header points outside the page. */
+/**
+ * Parses a b-tree page header. Returns null if the page is not a b-tree page, or the header points outside
+ * the page.
+ */
 function parseLayout(page: Buffer, headerAt: number): Layout | null {
   const type = pageTypes.get(page.readUInt8(headerAt))
   if (type === undefined) return null
@@ -70,7 +74,10 @@ function findCellEnd(page: Buffer, { isLeaf, isTable }: PageType, start: number)
   return payloadStart + (local <= localMax ? local : localMin) + pageNumberSizeBytes
 }
 
-/** Checks that cells, freeblocks and fragments cover the content area exactly once, as SQLite's integrity check does. */
+/**
+ * Checks that cells, freeblocks and fragments cover the content area exactly once, as SQLite's integrity
+ * check does.
+ */
 function isConsistent(page: Buffer, layout: Layout): boolean {
   const ends = new Map(layout.freeblocks)
   for (let at = layout.cellPointers[0]; at < layout.cellPointers[1]; at += 2) {
@@ -92,8 +99,9 @@ function isConsistent(page: Buffer, layout: Layout): boolean {
 export type DatabaseFile = { readonly descriptor: number; readonly pageSizeBytes: number }
 
 /**
- * Sets the unallocated space and the freeblocks of the given pages to zero. No byte that SQLite reads changes, so a torn write
- * does no harm. A page that is not a consistent b-tree page stays as it is: damage is left to the integrity check.
+ * Sets the unallocated space and the freeblocks of the given pages to zero. No byte that SQLite reads
+ * changes, so a torn write does no harm. A page that is not a consistent b-tree page stays as it is: damage
+ * is left to the integrity check.
  *
  * @returns whether anything was written.
  */

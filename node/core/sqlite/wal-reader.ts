@@ -6,7 +6,9 @@ const frameHeaderSizeBytes = 24
 /** Follows the frames of a write-ahead log (https://sqlite.org/fileformat2.html, section 4.1). */
 export class WriteAheadLogReader {
   readonly #file: OpenFile
-  /** The salt in the WAL's header. It changes whenever SQLite starts to overwrite the WAL from its beginning. */
+  /**
+   * The salt in the WAL's header. It changes whenever SQLite starts to overwrite the WAL from its beginning.
+   */
   #salt: Buffer = Buffer.alloc(0)
   /** The end of the last commit that was read. */
   #offset = headerSizeBytes

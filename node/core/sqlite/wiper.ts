@@ -8,18 +8,24 @@ import { WriteAheadLogReader } from './wal-reader.ts'
 const fdatasyncAsync = promisify(fdatasync)
 const readAsync = promisify(read)
 
-/** Database pages whose unused bytes are zeroed in one step: 4 MiB, which takes a few milliseconds if they are cached. */
+/**
+ * Database pages whose unused bytes are zeroed in one step: 4 MiB, which takes a few milliseconds if they are
+ * cached.
+ */
 const pagesPerStep = 1_024
 /**
- * The limit of pages in a file that can be wiped (128 GiB). An overflow page starts with a page number, and the first byte
- * of a larger number could be mistaken for a b-tree page type.
+ * The limit of pages in a file that can be wiped (128 GiB). An overflow page starts with a page number, and
+ * the first byte of a larger number could be mistaken for a b-tree page type.
  */
 const pagesMax = 2 ** 25
 
 /** Erases the remnants of deleted rows from a database file and its WAL while the database is in use. */
 export class Wiper {
   readonly #file: string
-  /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
+  /**
+   * Stays open as long as the database: closing any descriptor of a file releases all locks that the process
+   * has on it.
+   */
   #descriptor: number | null = null
   /** Reads the WAL to find the pages that are written while the file is being wiped. Null at other times. */
   #log: WriteAheadLogReader | null = null
@@ -27,8 +33,8 @@ export class Wiper {
   /** Has the size of one step, and receives what `prefetch` reads. Null until the first step of a pass. */
   #buffer: Buffer | null = null
   /**
-   * Pages that were written after they were wiped, and must be wiped again. When SQLite balances a b-tree, it can move a
-   * page that was not wiped yet to one of these page numbers.
+   * Pages that were written after they were wiped, and must be wiped again. When SQLite balances a b-tree, it
+   * can move a page that was not wiped yet to one of these page numbers.
    */
   readonly #rewritten = new Set<number>()
 
@@ -37,15 +43,18 @@ export class Wiper {
   }
 
   /**
-   * Records which already wiped pages were written again. Call it after every commit, because the next one may overwrite
-   * the write-ahead log from its start.
+   * Records which already wiped pages were written again. Call it after every commit, because the next one
+   * may overwrite the write-ahead log from its start.
    */
   noteCommit(): void {
     for (const page of this.#log?.readNewPageNumbers() ?? [])
       if (page <= this.#wipedThrough) this.#rewritten.add(page)
   }
 
-  /** Brings the next step's pages into the operating system's cache, so that the event loop does not wait for the disk. */
+  /**
+   * Brings the next step's pages into the operating system's cache, so that the event loop does not wait for
+   * the disk.
+   */
   async prefetch(): Promise<void> {
     const [descriptor, buffer] = [this.#descriptor, this.#buffer]
     if (descriptor === null || buffer === null) return
@@ -71,7 +80,8 @@ export class Wiper {
     const last = Math.min(this.#wipedThrough + pagesPerStep, pageCount)
     for (let page = this.#wipedThrough + 1; page <= last; page += 1) pages.push(page)
     this.#wipedThrough = last
-    // Drop SQLite's page cache after zeroing. Otherwise it would write a cached page's old bytes back on its next change.
+    // Drop SQLite's page cache after zeroing. Otherwise it would write a cached page's old bytes back on its
+    // next change.
     if (zeroUnusedBytes({ descriptor, pageSizeBytes }, pages)) database.pragma('shrink_memory')
     return last === pageCount && this.#rewritten.size === 0
   }
@@ -94,7 +104,10 @@ export class Wiper {
     })
   }
 
-  /** Releases the file descriptors. Call it only after the database was closed, because it drops SQLite's file locks. */
+  /**
+   * Releases the file descriptors. Call it only after the database was closed, because it drops SQLite's file
+   * locks.
+   */
   close(): void {
     this.endPass()
     if (this.#descriptor !== null) closeSync(this.#descriptor)

@@ -4,14 +4,22 @@ import { Checkpointer } from './checkpoints.ts'
 import { isDiskFull } from './disk-full.ts'
 import { FileFlusher } from './file-flusher.ts'
 
-/** The number of WAL pages that triggers a background checkpoint. The event loop copies only fewer than that. */
+/**
+ * The number of WAL pages that triggers a background checkpoint. The event loop copies only fewer than that.
+ */
 const checkpointPages = 1_000
 /** The WAL size in pages (64 MiB) from which writes pause, so that the WAL can restart. */
 const restartPages = 16_000
-/** The WAL size is checked once per this many transactions, because a check costs as much as writing a few rows. */
+/**
+ * The WAL size is checked once per this many transactions, because a check costs as much as writing a few
+ * rows.
+ */
 const transactionsPerCheck = 16
 
-/** The number of pages in the WAL, and how many of them are in the database file. Both are -1 if the WAL is locked. */
+/**
+ * The number of pages in the WAL, and how many of them are in the database file. Both are -1 if the WAL is
+ * locked.
+ */
 type Pages = { readonly log: number; readonly checkpointed: number }
 
 type WriteAheadLogOptions = {
@@ -45,8 +53,8 @@ export function rewriteFirstPage(database: Database.Database): void {
 }
 
 /**
- * Fsyncs, checkpoints and restarts the WAL of an open database, without waiting for an fsync on the event loop. See "WAL
- * restarts" in the README.
+ * Fsyncs, checkpoints and restarts the WAL of an open database, without waiting for an fsync on the event
+ * loop. See "WAL restarts" in the README.
  */
 export class WriteAheadLog {
   readonly #options: WriteAheadLogOptions
@@ -91,7 +99,8 @@ export class WriteAheadLog {
     if (this.#restart !== null || (isIdle && !this.#isCheckDue)) return this.#restart
     this.#isCheckDue = !isIdle
     const { log, checkpointed } = this.#readPages()
-    // SQLite restarts the WAL at the first write that finds all pages copied. Under constant writes none does.
+    // SQLite restarts the WAL at the first write that finds all pages copied. Under constant writes none
+    // does.
     const isLong = isIdle && log >= restartPages && log - checkpointed < checkpointPages
     if (isLong || (log >= 0 && log === checkpointed)) void this.#beginRestart(log > checkpointed, null)
     return this.#restart
@@ -105,7 +114,10 @@ export class WriteAheadLog {
     else if (log >= 0) await this.#beginRestart(log > checkpointed, work)
   }
 
-  /** Call it before every transaction. It bounds the WAL, but never copies the backlog that a long reader leaves. */
+  /**
+   * Call it before every transaction. It bounds the WAL, but never copies the backlog that a long reader
+   * leaves.
+   */
   beforeWrite(): void {
     if (this.#checkpoints.hasFailed) throw new StorageError(this.#options.file, "can't be written or flushed")
     this.interruptRestart()
@@ -137,7 +149,10 @@ export class WriteAheadLog {
     this.#checkpoints.wait()
   }
 
-  /** Releases the descriptors. Call it only after the database was closed, because it drops SQLite's file locks. */
+  /**
+   * Releases the descriptors. Call it only after the database was closed, because it drops SQLite's file
+   * locks.
+   */
   close(): void {
     this.#logFlusher?.closeLater()
     this.#databaseFlusher?.close()
@@ -157,7 +172,10 @@ export class WriteAheadLog {
     this.#isCheckDue = true
   }
 
-  /** Copies the remaining pages with blocking fsyncs, for a writer that does not wait for restarts, or without a thread. */
+  /**
+   * Copies the remaining pages with blocking fsyncs, for a writer that does not wait for restarts, or without
+   * a thread.
+   */
   #checkpointNow(): void {
     try {
       this.#options.database.pragma('wal_checkpoint(PASSIVE)')
@@ -203,8 +221,8 @@ export class WriteAheadLog {
     this.#unflushed = this.#log
     withPragma(database, 'synchronous', 0, () => {
       if (whileEmpty !== null && truncateWriteAheadLog(database)) whileEmpty()
-      // Until the new header is durable, change only the first frame, and don't shorten the file. Otherwise a power failure
-      // could leave a prefix of the old WAL, which recovery would replay over newer pages.
+      // Until the new header is durable, change only the first frame, and don't shorten the file. Otherwise a
+      // power failure could leave a prefix of the old WAL, which recovery would replay over newer pages.
       withPragma(database, 'journal_size_limit', -1, () => rewriteFirstPage(database))
     })
     await this.#log.flushed()

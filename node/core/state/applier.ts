@@ -116,8 +116,8 @@ export class Applier implements StateMachine {
   }
 
   /**
-   * Applies the next batch of entries up to `commitIndex` and returns their outcomes. Returns an empty list if there
-   * is nothing to do, or if the next entry has failed.
+   * Applies the next batch of entries up to `commitIndex` and returns their outcomes. Returns an empty list
+   * if there is nothing to do, or if the next entry has failed.
    *
    * @throws A failure of the storage, after rolling back the whole batch.
    */
@@ -160,8 +160,8 @@ export class Applier implements StateMachine {
   }
 
   /**
-   * Applies the log through `index` without asking other voters, as a restore or a recovery must. It skips the
-   * entries that fail, and ends early if it halts.
+   * Applies the log through `index` without asking other voters, as a restore or a recovery must. It skips
+   * the entries that fail, and ends early if it halts.
    */
   *replay(index: LogIndex): Generator<AppliedEntry> {
     for (;;) {
@@ -187,8 +187,8 @@ export class Applier implements StateMachine {
   }
 
   /**
-   * Applies a batch in one transaction. Only a batch that changes the members is fsynced, because a restarting node
-   * needs them to find its peers. After a crash, other batches are replayed from the log.
+   * Applies a batch in one transaction. Only a batch that changes the members is fsynced, because a
+   * restarting node needs them to find its peers. After a crash, other batches are replayed from the log.
    */
   #applyAll(parsed: readonly ParsedEntry[]): AppliedEntry[] {
     const { commands, shop } = this.#options

@@ -1,4 +1,7 @@
-/** The replicated state machine. Every voter applies the same commands in log order and must get the same results. */
+/**
+ * The replicated state machine. Every voter applies the same commands in log order and must get the same
+ * results.
+ */
 
 import { assert } from '../../util/errors.ts'
 import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
@@ -18,8 +21,8 @@ function advanceClusterTime(tables: LogRows, stampMs: number): void {
 }
 
 /**
- * Applies one committed command inside the caller's transaction. A duplicate command id returns the stored result and
- * changes nothing. If this throws, the caller must roll the command back.
+ * Applies one committed command inside the caller's transaction. A duplicate command id returns the stored
+ * result and changes nothing. If this throws, the caller must roll the command back.
  */
 export function applyEntry(
   commands: CommandTable,
@@ -35,7 +38,8 @@ export function applyEntry(
   const { id, atMs, body } = command
   const definition = commands.get(body)
   const isForDay = definition.isRepeatableForDay === true && !isRandomCommandId(id)
-  // Reject the command if no more results can be kept for 24 hours. Don't store the rejection, so a retry can work.
+  // Reject the command if no more results can be kept for 24 hours. Don't store the rejection, so a retry can
+  // work.
   if (isForDay && !tables.results.hasDayCapacity(tables.clusterTimeMs()))
     return failed(
       'overloaded',

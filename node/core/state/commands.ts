@@ -20,7 +20,10 @@ function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string 
 
 /** All commands of an application, by kind. */
 export class CommandTable {
-  /** The command definitions by kind. Their table types are erased, because `defineModule` has already checked them. */
+  /**
+   * The command definitions by kind. Their table types are erased, because `defineModule` has already checked
+   * them.
+   */
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
   /** The release's feature level. The cluster's level can rise to it once every member has announced it. */
   readonly featureLevel: number

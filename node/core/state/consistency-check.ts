@@ -15,7 +15,10 @@ import { checkState, digestMismatch } from './state-digest.ts'
 /** Interval at which the primary proposes a consistency check while the state is changing. */
 export const stateCheckIntervalMs = 10_000
 const requestTimeoutMs = 2_000
-/** A voter whose state diverges again this soon after a repair stays halted, because the cause evidently persists. */
+/**
+ * A voter whose state diverges again this soon after a repair stays halted, because the cause evidently
+ * persists.
+ */
 export const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
@@ -28,7 +31,10 @@ type ConsistencyCheckerOptions = Environment & {
   fatal: (error: unknown) => void
 }
 
-/** Detects voters whose state digest differs from the majority's (`state.check`) and repairs them with a snapshot. */
+/**
+ * Detects voters whose state digest differs from the majority's (`state.check`) and repairs them with a
+ * snapshot.
+ */
 export class ConsistencyChecker {
   readonly #options: ConsistencyCheckerOptions
   #isComparing = false
@@ -57,8 +63,8 @@ export class ConsistencyChecker {
   }
 
   /**
-   * Returns whether to propose a consistency check: the state changed, the last digest is not verified yet, or the cluster
-   * time is due to be persisted.
+   * Returns whether to propose a consistency check: the state changed, the last digest is not verified yet,
+   * or the cluster time is due to be persisted.
    */
   #isDue(): boolean {
     const { shop, raftDriver, clusterTime } = this.#options
@@ -68,7 +74,9 @@ export class ConsistencyChecker {
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
   }
 
-  /** Fetches and compares all voters' state digests. Does nothing if an earlier comparison is still running. */
+  /**
+   * Fetches and compares all voters' state digests. Does nothing if an earlier comparison is still running.
+   */
   #compareDigests(own: StateDigest): void {
     const { raftDriver, selfId, fatal } = this.#options
     const { voters } = raftDriver.config
@@ -123,8 +131,8 @@ export class ConsistencyChecker {
   #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {
     if (this.#options.raftDriver.halted !== null) return { digest: null }
     const own = this.#options.shop.stateDigests().find((each) => each.index === index)
-    // If the requester's digest differs from this node's, compare with all voters. A diverged primary has no other way to
-    // notice, because `state.check` compares each voter's digest with the primary's own.
+    // If the requester's digest differs from this node's, compare with all voters. A diverged primary has no
+    // other way to notice, because `state.check` compares each voter's digest with the primary's own.
     if (own !== undefined && own.digest !== digest) this.#compareDigests(own)
     return { digest: own?.digest ?? null }
   }

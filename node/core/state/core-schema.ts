@@ -8,12 +8,14 @@ const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' ||
 /** The core's own tables and `meta` keys. */
 export const coreStorage: StorageDefinition = {
   tables: {
-    // The scrubber does not compare `members` between nodes, because the voters' state digest already covers it.
+    // The scrubber does not compare `members` between nodes, because the voters' state digest already covers
+    // it.
     members: { scope: 'every-node', backup: false, scrub: false },
     removed_members: { scope: 'every-node', backup: false },
     // Not scrubbed (compared between nodes), because nodes retain different numbers of catalog versions.
     catalog_versions: { scope: 'every-node', backup: false, scrub: false, catalog: 'derived' },
-    // Not scrubbed (compared between voters), because different releases may word the same result differently.
+    // Not scrubbed (compared between voters), because different releases may word the same result
+    // differently.
     command_results: { scope: 'voters', backup: false, scrub: false },
     idempotency_results: { scope: 'voters', scrub: false },
   },
@@ -26,7 +28,8 @@ export const coreStorage: StorageDefinition = {
     skipped_entries: { scope: 'voters', backup: false },
     timelines: 'every-node',
     former_members: 'every-node',
-    // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the node itself.
+    // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the
+    // node itself.
     cluster_time_ms: { scope: 'every-node', scrub: false },
     calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },

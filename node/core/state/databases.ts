@@ -30,7 +30,10 @@ export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> =
   readonly createIdentity: () => { readonly memberId: MemberId; readonly privateKey: Uint8Array }
   /** Called at every start to generate the random id of this run of the node (its incarnation). */
   readonly createIncarnationId: () => IncarnationId
-  /** Called once when a database becomes unusable or untrustworthy. The node must stop before sending anything else. */
+  /**
+   * Called once when a database becomes unusable or untrustworthy. The node must stop before sending anything
+   * else.
+   */
   readonly onFailure?: (failure: StorageError) => void
 }
 
@@ -51,7 +54,10 @@ export type StoresOf<Modules extends readonly Module[]> = Stores<
 export type StoreHandles = {
   /** The raw SQLite connections, through which tests inject disk faults. */
   readonly connections: Connections
-  /** Returns the bytes of the in-memory databases, so that a test can reopen them. Call it only between transactions. */
+  /**
+   * Returns the bytes of the in-memory databases, so that a test can reopen them. Call it only between
+   * transactions.
+   */
   serialize(): { readonly [N in StoreName]: Buffer }
   /** Closes the databases and releases the directory lock. */
   close(): void
@@ -60,11 +66,13 @@ export type StoreHandles = {
 /** The open databases of a running node, and what was repaired while opening them. */
 export type OpenedStores = Stores &
   StoreHandles & {
-    /** Whether `shop.db` was missing or corrupt and starts empty, to be rebuilt from the log or a snapshot. */
+    /**
+     * Whether `shop.db` was missing or corrupt and starts empty, to be rebuilt from the log or a snapshot.
+     */
     readonly shopWasRebuilt: boolean
     /**
-     * Databases whose files were deleted during the previous run, and were restored from the copies that it saved through
-     * its open file descriptors.
+     * Databases whose files were deleted during the previous run, and were restored from the copies that it
+     * saved through its open file descriptors.
      */
     readonly rescued: readonly StoreName[]
     readonly monitor: StorageMonitor
@@ -72,7 +80,9 @@ export type OpenedStores = Stores &
 
 const remedy = "wipe this node's directory and let it join the cluster again as a new member"
 
-/** Returns the application's layout, which then refuses a `shop.db` whose feature level this release lacks. */
+/**
+ * Returns the application's layout, which then refuses a `shop.db` whose feature level this release lacks.
+ */
 export function withLevelCheck({ layout, commands }: Application): Layout {
   const findRefusal = (database: Database.Database): string | null => {
     const sql = "SELECT value FROM meta WHERE key = 'cluster_level'"
@@ -82,7 +92,10 @@ export function withLevelCheck({ layout, commands }: Application): Layout {
   return { ...layout, schemas: { ...layout.schemas, shop: { ...layout.schemas.shop, findRefusal } } }
 }
 
-/** Calls `open` for each database. If that or `finish` throws, closes what was opened and releases the storage. */
+/**
+ * Calls `open` for each database. If that or `finish` throws, closes what was opened and releases the
+ * storage.
+ */
 export function connect<Result>(
   storage: StorageBackend,
   open: (name: StoreName) => Connection,
@@ -95,7 +108,8 @@ export function connect<Result>(
     return connection
   }
   try {
-    // Open `shop.db` last: opening renames a corrupt one, and a start that fails on another file must change nothing.
+    // Open `shop.db` last: opening renames a corrupt one, and a start that fails on another file must change
+    // nothing.
     return finish({ log: track('log'), local: track('local'), shop: track('shop') })
   } catch (error) {
     for (const connection of opened) connection.close()
@@ -104,7 +118,10 @@ export function connect<Result>(
   }
 }
 
-/** Creates the table classes. `incarnation` identifies the run of the node that starts now, or is null if none does. */
+/**
+ * Creates the table classes. `incarnation` identifies the run of the node that starts now, or is null if none
+ * does.
+ */
 export function createStores<Modules extends readonly Module[]>(
   application: Application<Modules>,
   storage: StorageBackend,
@@ -135,7 +152,10 @@ export function readClusterId(connections: Connections, name: StoreName): Cluste
   return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
 }
 
-/** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
+/**
+ * Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or
+ * null.
+ */
 export function readStaleReason({ log }: Connections): string | null {
   return readNode(log).stale_reason
 }
@@ -156,7 +176,10 @@ function openRequired(storage: StorageBackend, name: 'log' | 'local'): Connectio
   }
 }
 
-/** Opens `shop.db`. Returns null if it is missing, or corrupt and now set aside: the log or a snapshot can rebuild it. */
+/**
+ * Opens `shop.db`. Returns null if it is missing, or corrupt and now set aside: the log or a snapshot can
+ * rebuild it.
+ */
 function openShop(storage: StorageBackend): Connection | null {
   try {
     return storage.has('shop') ? storage.open('shop') : null
@@ -167,7 +190,10 @@ function openShop(storage: StorageBackend): Connection | null {
   }
 }
 
-/** Throws if the files belong to different clusters. A missing id is fine: a crash while joining can cause that. */
+/**
+ * Throws if the files belong to different clusters. A missing id is fine: a crash while joining can cause
+ * that.
+ */
 function checkClusterIds(title: string, connections: Connections): void {
   const ids = storeNames.map((name) => readClusterId(connections, name))
   const known = new Set(ids.filter((id) => id !== null))

@@ -22,7 +22,10 @@ export function inspectEntry(commands: CommandTable, data: string) {
   }
 }
 
-/** Returns whether an error comes from this node's storage, such as a full disk or a lock, and not from the entry. */
+/**
+ * Returns whether an error comes from this node's storage, such as a full disk or a lock, and not from the
+ * entry.
+ */
 export function isStorageFailure(error: unknown): boolean {
   if (isSoukError(error)) return error.code === 'disk-full'
   // `translateError` has turned the SQLite errors that an entry can cause into others.

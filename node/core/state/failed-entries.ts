@@ -11,7 +11,9 @@ import { entryStateRpc, type EntryState } from './messages.ts'
 const requestTimeoutMs = 500
 /** The other voters normally reach the entry within a round trip, so the first polls are quick. */
 const pollBackoff = { minMs: 10, maxMs: 1_000 }
-/** A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once. */
+/**
+ * A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once.
+ */
 const blockAfterMs = 2_000
 
 const failureStates: ReadonlySet<EntryState> = new Set(['failed', 'failed-replay', 'crashed'])
@@ -20,11 +22,11 @@ const failureStates: ReadonlySet<EntryState> = new Set(['failed', 'failed-replay
 type Verdict = 'skip' | 'repair' | 'wait'
 
 /**
- * Decides what becomes of an entry that has failed on this node, from its state on every voter. Any voter may tell
- * a client that an entry succeeded. So the entry is skipped only if a majority has failed, and no other voter can
- * have applied it: `absent` stands for one that never got it. Only an operator skips an entry after a crash,
- * which may be no fault of the entry, or after a failed replay, because that voter may have applied it
- * earlier.
+ * Decides what becomes of an entry that has failed on this node, from its state on every voter. Any voter may
+ * tell a client that an entry succeeded. So the entry is skipped only if a majority has failed, and no other
+ * voter can have applied it: `absent` stands for one that never got it. Only an operator skips an entry after
+ * a crash, which may be no fault of the entry, or after a failed replay, because that voter may have applied
+ * it earlier.
  */
 export function judgeFailure(states: readonly (EntryState | 'absent')[]): Verdict {
   if (states.includes('skipped')) return 'skip'
@@ -61,8 +63,8 @@ export class FailedEntries {
   /**
    * Makes the voters skip an entry that has failed, although some of them can't be asked.
    *
-   * @throws `conflict` if a voter has applied the entry, or still may; `not-found` if it has failed on no voter that
-   * responds; `outcome-unknown`.
+   * @throws `conflict` if a voter has applied the entry, or still may; `not-found` if it has failed on no
+   * voter that responds; `outcome-unknown`.
    */
   async skip(index: LogIndex): Promise<void> {
     const states = await this.#poll(index, false)
@@ -103,8 +105,8 @@ export class FailedEntries {
   }
 
   /**
-   * Returns the voters that have not got an entry. Only the primary that appended it can know: they are down as it
-   * commits the entry, and have not acknowledged it.
+   * Returns the voters that have not got an entry. Only the primary that appended it can know: they are down
+   * as it commits the entry, and have not acknowledged it.
    */
   #listAbsent({ index, term }: EntryFailure): MemberId[] {
     const { failureDetector, raftDriver, selfId } = this.#options

@@ -1,6 +1,7 @@
 /**
- * Writes and deletes large files in steps, like RocksDB's `bytes_per_sync` and `DeleteScheduler`. Flushing or freeing
- * gigabytes at once occupies the file system's journal for seconds, and the event loop's own writes then wait for it.
+ * Writes and deletes large files in steps, like RocksDB's `bytes_per_sync` and `DeleteScheduler`. Flushing or
+ * freeing gigabytes at once occupies the file system's journal for seconds, and the event loop's own writes
+ * then wait for it.
  */
 
 import {
@@ -26,10 +27,15 @@ export const stepSizeBytes = 8 * 1024 * 1024
 /** SQLite writes about one step in this time. */
 const watchIntervalMs = 25
 
-/** Frees one file at a time, because other files and password hashes need the rest of libuv's four threads. */
+/**
+ * Frees one file at a time, because other files and password hashes need the rest of libuv's four threads.
+ */
 const freeing = new Semaphore(1)
 
-/** Returns a function that counts the bytes of each write to a file, and returns whether to flush the file after it. */
+/**
+ * Returns a function that counts the bytes of each write to a file, and returns whether to flush the file
+ * after it.
+ */
 export function createFlushCounter(): (sizeBytes: number) => boolean {
   let unflushedBytes = 0
   return (sizeBytes) => {
@@ -41,8 +47,8 @@ export function createFlushCounter(): (sizeBytes: number) => boolean {
 }
 
 /**
- * Flushes a large file whenever it has changed, until `writing` settles. It is for a writer on another thread that can't
- * flush in steps itself, and does not slow that writer down. The file need not exist yet.
+ * Flushes a large file whenever it has changed, until `writing` settles. It is for a writer on another thread
+ * that can't flush in steps itself, and does not slow that writer down. The file need not exist yet.
  * @throws The error of `writing`, or else that of a flush.
  */
 export async function flushWhile<T>(path: string, writing: Promise<T>): Promise<T> {
@@ -73,8 +79,8 @@ export async function flushWhile<T>(path: string, writing: Promise<T>): Promise<
 }
 
 /**
- * Deletes a file if it exists, and frees its blocks in the background, in steps. That truncates it, so nobody may have it
- * open. A file that has another hard link keeps its content.
+ * Deletes a file if it exists, and frees its blocks in the background, in steps. That truncates it, so nobody
+ * may have it open. A file that has another hard link keeps its content.
  */
 export async function removeInSteps(path: string): Promise<void> {
   const stats = await lstat(path).catch(() => undefined)
@@ -99,7 +105,10 @@ export function removeInStepsSync(path: string): void {
   if (descriptor !== null) freeLater(descriptor)
 }
 
-/** Another link may be a database in use, whose POSIX locks this process would release by closing a descriptor. */
+/**
+ * Another link may be a database in use, whose POSIX locks this process would release by closing a
+ * descriptor.
+ */
 function needsSteps(stats: Stats | undefined): boolean {
   return stats !== undefined && stats.isFile() && stats.nlink === 1 && stats.size > stepSizeBytes
 }

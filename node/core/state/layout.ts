@@ -6,8 +6,8 @@ import { openMemory, type Schema } from '../sqlite/open.ts'
 import { coreStorage } from './core-schema.ts'
 
 /**
- * Which nodes store the rows: all nodes, or only the voters. Rows of scope `every-node` are copied to non-voters, so they
- * must not contain personal data.
+ * Which nodes store the rows: all nodes, or only the voters. Rows of scope `every-node` are copied to
+ * non-voters, so they must not contain personal data.
  */
 type Scope = 'every-node' | 'voters'
 
@@ -16,11 +16,14 @@ export type Declaration = {
   readonly scope: Scope
   /** False if backups omit the rows, because they describe this cluster and a restore starts a new one. */
   readonly backup?: false
-  /** False if the scrubber must not compare the rows, because they differ between voters or another check covers them. */
+  /**
+   * False if the scrubber must not compare the rows, because they differ between voters or another check
+   * covers them.
+   */
   readonly scrub?: false
   /**
-   * Set for rows that change only with the catalog version. The catalog digest is computed from the `json` column of the
-   * one table marked `source`; other catalog rows are marked `derived`.
+   * Set for rows that change only with the catalog version. The catalog digest is computed from the `json`
+   * column of the one table marked `source`; other catalog rows are marked `derived`.
    */
   readonly catalog?: 'source' | 'derived'
 }
@@ -44,9 +47,15 @@ export type StorageDefinition = {
   readonly meta?: Declarations<Scope | Declaration>
   /** The module's tables and `meta` keys in `local.db`, which the core does not replicate. */
   readonly local?: { readonly tables: readonly string[]; readonly meta?: readonly string[] }
-  /** The module's migrations of each database. The first creates its tables. Never edit or remove a released one. */
+  /**
+   * The module's migrations of each database. The first creates its tables. Never edit or remove a released
+   * one.
+   */
   readonly migrations?: Partial<PerDatabase<readonly Migration[]>>
-  /** A file that exports `runningDigest: RunningDigestSpec`. A worker thread loads it, so it should import little. */
+  /**
+   * A file that exports `runningDigest: RunningDigestSpec`. A worker thread loads it, so it should import
+   * little.
+   */
   readonly runningDigest?: URL
   /** Queries for one number each, which are run on a snapshot and reported as its `stats`. */
   readonly snapshotStats?: Declarations<string>
@@ -104,8 +113,8 @@ function createSchema(owners: readonly Owner[], database: 'shop' | 'local'): Sch
 }
 
 /**
- * Asserts that a module declares every table of the schema. It inspects a new in-memory database, because after a downgrade
- * the node's own file may have extra tables.
+ * Asserts that a module declares every table of the schema. It inspects a new in-memory database, because
+ * after a downgrade the node's own file may have extra tables.
  */
 function checkOwners(schema: Schema, declared: readonly string[]): void {
   const database = openMemory(schema.title, schema, undefined)

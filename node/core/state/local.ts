@@ -75,7 +75,9 @@ export class LocalDatabase {
     this.transaction(() => this.#meta.set('unapplied_entry', entry), { isFlushed: false })
   }
 
-  /** Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone. */
+  /**
+   * Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone.
+   */
   eraseUser(user: UserId): void {
     this.transaction(() => {
       this.assignments.delete(user)
@@ -88,9 +90,13 @@ export class LocalDatabase {
     return this.#connection.one('SELECT 1 FROM erased_users WHERE user = ?', user) !== undefined
   }
 
-  /** Checks that `sizeBytes` can be written. @throws `disk-full` */
+  /**
+   * Checks that `sizeBytes` can be written.
+   * @throws `disk-full`
+   */
   reserve(sizeBytes: number): void {
-    // Write and delete a filler row in separate transactions. Within one, SQLite would never write its pages to disk.
+    // Write and delete a filler row in separate transactions. Within one, SQLite would never write its pages
+    // to disk.
     const sql = `INSERT OR REPLACE INTO meta (key, value) VALUES ('reserve', zeroblob(?))`
     this.#connection.run(sql, sizeBytes)
     this.#connection.run(`DELETE FROM meta WHERE key = 'reserve'`)

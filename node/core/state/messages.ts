@@ -12,7 +12,9 @@ export type StateDigest = z.infer<typeof stateDigestSchema>
 /** Sends the requester's state digest at a log index, and returns the receiver's digest at the same index. */
 export const stateDigestRpc = rpc('state-digest', {
   request: z.object({ claim: stateDigestSchema }),
-  /** Null if the receiver has not applied the log through that index, no longer has the digest, or has halted. */
+  /**
+   * Null if the receiver has not applied the log through that index, no longer has the digest, or has halted.
+   */
   response: z.object({ digest: digestSchema.nullable() }),
 })
 
@@ -33,7 +35,10 @@ const entryStateSchema = z.enum([
 /** What a voter has done with a log entry. */
 export type EntryState = z.infer<typeof entryStateSchema>
 
-/** Returns what the receiver has done with a log entry. With `shouldSkip`, it skips the entry if that has failed. */
+/**
+ * Returns what the receiver has done with a log entry. With `shouldSkip`, it skips the entry if that has
+ * failed.
+ */
 export const entryStateRpc = rpc('entry-state', {
   request: z.object({ index, shouldSkip: z.boolean() }),
   response: z.object({ state: entryStateSchema }),
@@ -44,7 +49,10 @@ export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
     /** The number of migrations that `shop.db` has had. Rows of different schemas can't be compared. */
     format: index,
-    /** The unit of `position` in the response, which says how current the rows are: log index or catalog version. */
+    /**
+     * The unit of `position` in the response, which says how current the rows are: log index or catalog
+     * version.
+     */
     scope: z.enum(['log', 'catalog']),
     table: text().max(100),
     after: z
@@ -56,8 +64,8 @@ export const scrubRangeRpc = rpc('scrub-range', {
 })
 
 /**
- * Asks the primary whether a scrubber pass (a comparison of its rows with the voters') that started within the last
- * `withinMs` found its rows intact.
+ * Asks the primary whether a scrubber pass (a comparison of its rows with the voters') that started within
+ * the last `withinMs` found its rows intact.
  */
 export const scrubVerifyRpc = rpc('scrub-verify', {
   request: z.object({ withinMs: index }),
@@ -89,7 +97,9 @@ export const snapshotReadRpc = rpc('snapshot-read', {
   response: z.object({ bytes: text().max(6 * 1024 * 1024) }),
 })
 
-/** Raft's InstallSnapshot: tells a voter or learner to download a full snapshot. Responds after installing it. */
+/**
+ * Raft's InstallSnapshot: tells a voter or learner to download a full snapshot. Responds after installing it.
+ */
 export const snapshotInstallRpc = rpc('snapshot-install', {
   request: z.object({
     snapshot: text().max(64),
@@ -98,7 +108,10 @@ export const snapshotInstallRpc = rpc('snapshot-install', {
     config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),
     catalogVersion: index,
     sizeBytes: index,
-    /** How long the sender took to create the snapshot. The receiver pauses its catalog updates longer if it was slow. */
+    /**
+     * How long the sender took to create the snapshot. The receiver pauses its catalog updates longer if it
+     * was slow.
+     */
     creationMs: index,
   }),
   response: z.object({ installed: z.boolean() }),

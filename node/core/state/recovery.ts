@@ -1,6 +1,6 @@
 /**
- * The storage side of `souk recover`: assigns a surviving node's three databases to a new cluster. A marker file blocks
- * startup until all three are rewritten, and a repeated recovery skips those that already are.
+ * The storage side of `souk recover`: assigns a surviving node's three databases to a new cluster. A marker
+ * file blocks startup until all three are rewritten, and a repeated recovery skips those that already are.
  */
 
 import { StorageError } from '../../util/errors.ts'
@@ -24,10 +24,15 @@ import {
 } from './databases.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
-/** The databases of the node that `souk recover` turns into a new cluster, with one method per recovery step. */
+/**
+ * The databases of the node that `souk recover` turns into a new cluster, with one method per recovery step.
+ */
 export type RecoveryStores = ReturnType<typeof openForRecovery<readonly Module[]>>
 
-/** Opens and locks a stopped node's databases for recovery. @throws StorageError if they are missing, corrupt or in use. */
+/**
+ * Opens and locks a stopped node's databases for recovery.
+ * @throws StorageError if they are missing, corrupt or in use.
+ */
 export function openForRecovery<Modules extends readonly Module[]>(
   application: Application<Modules>,
   directory: string,
@@ -47,11 +52,14 @@ export function openForRecovery<Modules extends readonly Module[]>(
       begin: (marker: object) => storage.beginRecovery(marker),
       finish: () => storage.unmark('recovering'),
       readClusterId: (name: StoreName) => readClusterId(connections, name),
-      /** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
+      /**
+       * Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced),
+       * or null.
+       */
       staleReason: () => readStaleReason(connections),
       /**
-       * Rewrites `shop.db` for the new cluster: `member` becomes the only member, and the catalog version and applied index
-       * skip ahead, so that the old cluster's numbers are not reused.
+       * Rewrites `shop.db` for the new cluster: `member` becomes the only member, and the catalog version and
+       * applied index skip ahead, so that the old cluster's numbers are not reused.
        */
       rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
         rebindShop(stores, clusterId, member, logStart),
@@ -63,8 +71,8 @@ export function openForRecovery<Modules extends readonly Module[]>(
           setClusterId(connections.local, clusterId)
         }),
       /**
-       * Empties the Raft log in `log.db` and forgets the peers. Call it last, because the cluster id in `log.db` decides
-       * which cluster the node belongs to.
+       * Empties the Raft log in `log.db` and forgets the peers. Call it last, because the cluster id in
+       * `log.db` decides which cluster the node belongs to.
        */
       rebindLog: (clusterId: ClusterId, logStart: AppliedState) => rebindLog(stores, clusterId, logStart),
     }
@@ -103,12 +111,13 @@ function rebindShop(
 ): void {
   shop.transaction((tables) => {
     for (const { id } of tables.members.all()) if (id !== member.id) tables.members.remove(id)
-    // Clear the list of removed members, which are never dialed: this node must reach the old cluster's members to make
-    // them stop serving.
+    // Clear the list of removed members, which are never dialed: this node must reach the old cluster's
+    // members to make them stop serving.
     connection.run('DELETE FROM removed_members')
     tables.members.put(member)
     noteReleaseChange(tables)
-    // Clear the history of which members stored which users' data, because the other members' data is now lost.
+    // Clear the history of which members stored which users' data, because the other members' data is now
+    // lost.
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)
     tables.versions.skipTo(skipAhead(tables.versions.current().version, clusterId))

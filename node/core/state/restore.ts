@@ -23,7 +23,10 @@ export type RestoringStores = Stores &
     close(isDone: boolean): void
   }
 
-/** Locks a directory, and marks it so that no node starts in it. @throws StorageError if it already holds a node. */
+/**
+ * Locks a directory, and marks it so that no node starts in it.
+ * @throws StorageError if it already holds a node.
+ */
 export function claimForRestore({ layout }: Application, directory: string): DirectoryStorage {
   const files = new DirectoryStorage(layout, directory, 'restore')
   if (storeNames.some((name) => files.has(name))) {
@@ -67,7 +70,9 @@ export function openForRestore<Modules extends readonly Module[]>(
   })
 }
 
-/** Bootstraps a cluster on the restored rows. The node adds itself as a member at startup (`cluster.create`). */
+/**
+ * Bootstraps a cluster on the restored rows. The node adds itself as a member at startup (`cluster.create`).
+ */
 function begin({ log, shop, local }: Stores, clusterId: ClusterId, index: LogIndex): void {
   const config = { voters: [log.identity().memberId], learners: [] }
   shop.transaction(() => {

@@ -31,7 +31,10 @@ export class CoreRows extends LogRows {
     this.meta.set('state_digests', digests)
   }
 
-  /** Prepares to apply the log from its first entry, by clearing the rows that this node pulled as a non-voter. */
+  /**
+   * Prepares to apply the log from its first entry, by clearing the rows that this node pulled as a
+   * non-voter.
+   */
   startFromLog(): void {
     assert(this.versions.current().version === 0, 'a catalog version must not be applied twice')
     const isPulled = ({ scope, catalog }: Declaration): boolean =>
@@ -47,7 +50,10 @@ export class CoreRows extends LogRows {
   }
 }
 
-/** Makes a module's table classes properties of a database. @throws InvariantError if a name is taken. */
+/**
+ * Makes a module's table classes properties of a database.
+ * @throws InvariantError if a name is taken.
+ */
 export function addRows(database: object, rows: unknown = {}): void {
   for (const name of Object.keys(rows as object)) assert(!(name in database), `two tables are named ${name}`)
   Object.assign(database, rows)

@@ -52,8 +52,8 @@ export class ShopDatabase extends CoreRows {
   }
 
   /**
-   * Creates a consistent snapshot without blocking the node. `full` has everything, for voters and learners. `catalog` has
-   * only the rows with scope `every-node`. `backup` omits the cluster-specific rows.
+   * Creates a consistent snapshot without blocking the node. `full` has everything, for voters and learners.
+   * `catalog` has only the rows with scope `every-node`. `backup` omits the cluster-specific rows.
    */
   async snapshot(kind: CopyKind): Promise<SnapshotSource> {
     if (this.#directory === null) return memorySnapshot(this.connection, this.layout, kind)
@@ -94,8 +94,8 @@ export class ShopDatabase extends CoreRows {
   }
 
   /**
-   * Deletes leftover database files (corrupt, replaced or partly copied), because personal data can't be erased inside
-   * them.
+   * Deletes leftover database files (corrupt, replaced or partly copied), because personal data can't be
+   * erased inside them.
    */
   async removeSetAsideFiles(): Promise<void> {
     if (this.#directory === null) return
@@ -110,8 +110,8 @@ export class ShopDatabase extends CoreRows {
   }
 
   /**
-   * Returns the state that an incoming snapshot must not be older than. If this node's rows have diverged from the other
-   * voters', a snapshot with any catalog version is accepted.
+   * Returns the state that an incoming snapshot must not be older than. If this node's rows have diverged
+   * from the other voters', a snapshot with any catalog version is accepted.
    */
   #minimumState(): ShopState {
     const state = readShopState(this)

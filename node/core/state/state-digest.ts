@@ -1,6 +1,6 @@
 /**
- * The `state.check` command: every voter records its state digest at the same log index, and compares an earlier digest
- * with the proposer's.
+ * The `state.check` command: every voter records its state digest at the same log index, and compares an
+ * earlier digest with the proposer's.
  */
 
 import { hash } from 'node:crypto'
@@ -12,10 +12,16 @@ import { succeeded, effect } from '../log/outcome.ts'
 import { stateDigestSchema, type StateDigest } from './messages.ts'
 import type { ShopDatabase } from './shop.ts'
 
-/** Reports this voter's state digest if it differs from the one that the proposer put in a `state.check` command. */
+/**
+ * Reports this voter's state digest if it differs from the one that the proposer put in a `state.check`
+ * command.
+ */
 export const digestMismatch = effect<StateDigest>()
 
-/** How many recent state digests a voter keeps, because other voters may ask for its digest at an earlier index. */
+/**
+ * How many recent state digests a voter keeps, because other voters may ask for its digest at an earlier
+ * index.
+ */
 const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */
@@ -25,7 +31,9 @@ function toMemberTuple(member: MemberRecord): unknown[] {
   return [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone]
 }
 
-/** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
+/**
+ * Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests.
+ */
 export function computeStateDigest(rows: ShopDatabase): Digest {
   const { version, digest } = rows.versions.current()
   const { members } = rows
@@ -47,8 +55,8 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
 }
 
 /**
- * Makes every voter record its state digest. A mismatch with the proposer's digest is reported as a side effect, because a
- * command's result must be the same on all voters.
+ * Makes every voter record its state digest. A mismatch with the proposer's digest is reported as a side
+ * effect, because a command's result must be the same on all voters.
  */
 export const checkState = command('state.check', {
   level: 1,

@@ -1,14 +1,17 @@
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
 import { storeNames, type StorageBackend, type StoreName, type Connections } from './storage.ts'
 
-/** Thrown when only `shop.db` is corrupt. The corruption is recorded on disk, and the next start rebuilds the file. */
+/**
+ * Thrown when only `shop.db` is corrupt. The corruption is recorded on disk, and the next start rebuilds the
+ * file.
+ */
 export class CorruptShopError extends CorruptDatabaseError {}
 
 type FailureListener = (failure: StorageError) => void
 
 /**
- * Watches a node's three databases. After the first failure all of them reject writes, and corruption is recorded on disk
- * for the next start.
+ * Watches a node's three databases. After the first failure all of them reject writes, and corruption is
+ * recorded on disk for the next start.
  */
 export class StorageMonitor {
   readonly #storage: StorageBackend
@@ -29,12 +32,16 @@ export class StorageMonitor {
     if (failure !== null) this.fail(failure)
   }
 
-  /** Rejects all later writes, marks corrupt databases, and calls `onFailure`. Only the first call has an effect. */
+  /**
+   * Rejects all later writes, marks corrupt databases, and calls `onFailure`. Only the first call has an
+   * effect.
+   */
   fail(first: StorageError): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
     for (const name of storeNames) this.#connections[name].refuseWrites(first)
-    // Check all three databases, because an I/O error on one may mean that the files of all three were deleted.
+    // Check all three databases, because an I/O error on one may mean that the files of all three were
+    // deleted.
     const failures = this.#findFailures(first)
     const marked = [...failures].map(([name, failure]) => this.#mark(name, failure))
     const others = marked.filter((failure) => !(failure instanceof CorruptShopError))
@@ -42,8 +49,8 @@ export class StorageMonitor {
   }
 
   /**
-   * Copies each open database whose files were deleted or replaced back into the data directory, for the next start. Call
-   * this only after a storage failure. Returns the databases that this call copied.
+   * Copies each open database whose files were deleted or replaced back into the data directory, for the next
+   * start. Call this only after a storage failure. Returns the databases that this call copied.
    * @throws when a copy can't be written. The call can be repeated.
    */
   async rescue(): Promise<StoreName[]> {
@@ -63,7 +70,10 @@ export class StorageMonitor {
     return failures
   }
 
-  /** Records on disk that a database is corrupt. Startup checks only part of a large file, and could otherwise miss it. */
+  /**
+   * Records on disk that a database is corrupt. Startup checks only part of a large file, and could otherwise
+   * miss it.
+   */
   #mark(name: StoreName, failure: StorageError): StorageError {
     if (!(failure instanceof CorruptDatabaseError)) return failure
     try {

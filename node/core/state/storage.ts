@@ -35,21 +35,25 @@ export type Connections = { readonly [N in StoreName]: Connection }
 export type SerializedStores = { readonly [N in StoreName]: Buffer | undefined }
 
 /**
- * A file that exists while the databases are being written: by a new node, `souk restore` or `souk recover`. After a crash, the
- * first two start over, and a recovery resumes. No node starts in an unfinished restore or recovery.
+ * A file that exists while the databases are being written: by a new node, `souk restore` or `souk recover`.
+ * After a crash, the first two start over, and a recovery resumes. No node starts in an unfinished restore or
+ * recovery.
  */
 type Marker = 'creating' | 'restoring' | 'recovering'
 type Schemas = { readonly [N in StoreName]: Schema }
 
-/** Where a node's three databases are stored: a directory, or memory in tests. The optional methods concern files. */
+/**
+ * Where a node's three databases are stored: a directory, or memory in tests. The optional methods concern
+ * files.
+ */
 export interface StorageBackend {
   /** The name to use in error messages. */
   readonly title: string
   /** The data directory, or null for memory. */
   readonly directory: string | null
   /**
-   * Databases whose files were deleted or replaced during the last run, and were restored on opening from the copies that
-   * the node saved before it stopped.
+   * Databases whose files were deleted or replaced during the last run, and were restored on opening from the
+   * copies that the node saved before it stopped.
    */
   readonly rescued: readonly StoreName[]
   has(name: StoreName): boolean
@@ -59,7 +63,10 @@ export interface StorageBackend {
   setAside?(name: StoreName): void
   /** Makes `open` throw `CorruptDatabaseError`, even after a restart, until the database is set aside. */
   markUnusable?(name: StoreName, failure: StorageError): void
-  /** If an open database's files were deleted or replaced, saves a copy for the next start. Returns whether it did. */
+  /**
+   * If an open database's files were deleted or replaced, saves a copy for the next start. Returns whether it
+   * did.
+   */
   rescue?(name: StoreName, connection: Connection): Promise<boolean>
   /** Returns an error if the directory's lock file was deleted or replaced, otherwise null. */
   findLockLoss?(): StorageError | null
@@ -117,7 +124,9 @@ const sidecars = ['', '-wal', '-shm', '-journal'] as const
 const isDirectory = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false
 
-/** Like `mkdir -p`, with owner-only permissions. Node's `recursive` option hangs on paths such as `/proc/x`. */
+/**
+ * Like `mkdir -p`, with owner-only permissions. Node's `recursive` option hangs on paths such as `/proc/x`.
+ */
 export function makeDirectory(path: string): void {
   if (isDirectory(path)) return
   if (dirname(path) !== path) makeDirectory(dirname(path))
@@ -130,8 +139,8 @@ export function makeDirectory(path: string): void {
 }
 
 /**
- * Returns why this release can't use a data directory's format, or null if it can. It changes nothing in the directory.
- * `restart` says how to start without the data.
+ * Returns why this release can't use a data directory's format, or null if it can. It changes nothing in the
+ * directory. `restart` says how to start without the data.
  */
 export function findDirectoryRefusal(directory: string, restart = 'move the directory aside'): string | null {
   // The files of an interrupted creation or restore are incomplete, and the next attempt deletes them.
@@ -141,8 +150,9 @@ export function findDirectoryRefusal(directory: string, restart = 'move the dire
 }
 
 /**
- * Returns the id of the cluster that a data directory belongs to, or null if it has none yet. It does not lock the
- * directory, so a node may be running. @throws StorageError if the directory is damaged or has another format.
+ * Returns the id of the cluster that a data directory belongs to, or null if it has none yet. It does not
+ * lock the directory, so a node may be running.
+ * @throws StorageError if the directory is damaged or has another format.
  */
 export function peekClusterId(directory: string): string | null {
   return peekNode(directory, 'cluster_id')
@@ -171,7 +181,10 @@ function peekNode(directory: string, column: 'cluster_id' | 'stale_reason'): str
 
 type Lock = { readonly file: OpenFile; release(): void }
 
-/** Locks the directory through an exclusive SQLite lock on `lock.db`, which the OS releases when the process dies. */
+/**
+ * Locks the directory through an exclusive SQLite lock on `lock.db`, which the OS releases when the process
+ * dies.
+ */
 function lockDirectory(directory: string): Lock {
   const file = join(directory, 'lock.db')
   const lock = new Database(file, { timeout: 0 })
@@ -204,8 +217,8 @@ export class DirectoryStorage implements StorageBackend {
 
   /**
    * Creates the directory (except for `recover`), locks it, and cleans up after a crash.
-   * @throws StorageError if it is locked or has another format, or if a recovery or restore is unfinished and `purpose` is
-   * not to resume it.
+   * @throws StorageError if it is locked or has another format, or if a recovery or restore is unfinished and
+   * `purpose` is not to resume it.
    */
   constructor({ schemas }: Layout, directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
     this.#schemas = { ...schemas, log: logSchema }
@@ -241,8 +254,8 @@ export class DirectoryStorage implements StorageBackend {
     }
     this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
     for (const name of this.rescued) {
-      // Install the copy that the last run saved after the database's file was deleted or replaced. The copy holds the
-      // acknowledged writes, so any file that took the original's place is set aside.
+      // Install the copy that the last run saved after the database's file was deleted or replaced. The copy
+      // holds the acknowledged writes, so any file that took the original's place is set aside.
       this.setAside(name, 'replaced')
       renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
       syncDirectory(directory)
@@ -288,18 +301,20 @@ export class DirectoryStorage implements StorageBackend {
     if (!(loss instanceof UnlinkedFileError) || existsSync(path)) return false
     makeDirectory(this.directory)
     if (this.findLockLoss() !== null) {
-      // Lock the directory again, since the lock file is gone. This throws if another process has locked it meanwhile.
+      // Lock the directory again, since the lock file is gone. This throws if another process has locked it
+      // meanwhile.
       const lost = this.#lock
       this.#lock = lockDirectory(this.directory)
       lost.release()
     }
-    // Mark the database as unusable before copying it. Otherwise, after a crash during the copy, the next start would find
-    // no database and start as a new node.
+    // Mark the database as unusable before copying it. Otherwise, after a crash during the copy, the next
+    // start would find no database and start as a new node.
     this.markUnusable(name, loss)
     const part = `${path}-new`
     for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
     writeFileSync(part, '', { mode: ownerOnly })
-    // SQLite's backup API copies and fsyncs the database even though its file is deleted, because it is still open.
+    // SQLite's backup API copies and fsyncs the database even though its file is deleted, because it is still
+    // open.
     await connection.database.backup(part)
     renameSync(part, path)
     syncDirectory(this.directory)

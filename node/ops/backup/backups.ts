@@ -18,8 +18,8 @@ import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summa
 import { backupCartsRpc, backupOpenRpc } from './messages.ts'
 
 /**
- * How long a backup waits for a voter to create its snapshot, since copying a 20 GB database takes minutes. If the voter
- * dies, the wait ends at once.
+ * How long a backup waits for a voter to create its snapshot, since copying a 20 GB database takes minutes.
+ * If the voter dies, the wait ends at once.
  */
 const openTimeoutMs = 15 * 60_000
 /** Timeout of one `backup-open` RPC, whose response may be lost. A retry continues with the same snapshot. */
@@ -27,7 +27,9 @@ const requestTimeoutMs = 30_000
 /** How long a voter may take to apply the log up to the index that a backup requests. */
 const applyWaitMs = 5_000
 
-/** A linearizable query for the applied log index, which covers every command applied before the query began. */
+/**
+ * A linearizable query for the applied log index, which covers every command applied before the query began.
+ */
 const appliedIndexQuery = query('applied-index', { level: 1, request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
@@ -49,7 +51,9 @@ function describeSnapshot({ applied, catalog, stats }: SnapshotMetadata) {
   }
 }
 
-/** Takes online backups of the shop. Carts are read before orders, so that a checked-out item is never lost. */
+/**
+ * Takes online backups of the shop. Carts are read before orders, so that a checked-out item is never lost.
+ */
 export class BackupService {
   readonly #context: BackupContext
   #isTaking = false
@@ -70,7 +74,8 @@ export class BackupService {
   /**
    * Returns a backup file as a stream that is produced while it is read. `onIndex` gets the last log entry in
    * it.
-   * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the applied index.
+   * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the
+   * applied index.
    */
   async take(onIndex?: (index: LogIndex) => void): Promise<AsyncIterable<Uint8Array>> {
     this.#assertIdle()
@@ -79,15 +84,19 @@ export class BackupService {
     return this.#stream(onIndex)
   }
 
-  /** Waits until this voter has applied everything that is committed. @throws `no-primary` */
+  /**
+   * Waits until this voter has applied everything that is committed.
+   * @throws `no-primary`
+   */
   async catchUp(): Promise<void> {
     const { log } = this.#context
     await log.reads.waitApplied(await log.query(appliedIndexQuery, {}), applyWaitMs)
   }
 
   /**
-   * Returns a backup file that the log can continue, without images. Only a voter can take one. It has the cluster's own
-   * rows too, because replaying a command depends on the members and on the results of earlier commands.
+   * Returns a backup file that the log can continue, without images. Only a voter can take one. It has the
+   * cluster's own rows too, because replaying a command depends on the members and on the results of earlier
+   * commands.
    */
   takeBase(onSnapshot: (snapshot: SnapshotMetadata) => void): AsyncIterable<Uint8Array> {
     return encodeBackup(this.#baseParts(onSnapshot))
@@ -177,7 +186,10 @@ export class BackupService {
     })
   }
 
-  /** Yields all images of the cluster, even unreferenced ones. Yields null for a referenced image that no member has. */
+  /**
+   * Yields all images of the cluster, even unreferenced ones. Yields null for a referenced image that no
+   * member has.
+   */
   async *#images(version: CatalogVersion): AsyncGenerator<Uint8Array | null> {
     const { catalog, imageSync, images, imageMaintenance } = this.#context
     if (!(await catalog.waitForVersion(version)))
@@ -189,7 +201,10 @@ export class BackupService {
     }
   }
 
-  /** Opens a snapshot at a voter. Tries this node first and the primary last, because the primary is the busiest. */
+  /**
+   * Opens a snapshot at a voter. Tries this node first and the primary last, because the primary is the
+   * busiest.
+   */
   async #openAtVoter(): Promise<OpenedSnapshot> {
     const { selfId, primaryTracker, log, logger } = this.#context
     const index = await log.query(appliedIndexQuery, {})

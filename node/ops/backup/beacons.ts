@@ -7,8 +7,8 @@ import type { ClusterId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
 
 /**
- * Schema of a beacon: a heartbeat file that a cluster writes to the backup directory. Readers know that the cluster is
- * alive when `nonce` changes, so no clocks are compared.
+ * Schema of a beacon: a heartbeat file that a cluster writes to the backup directory. Readers know that the
+ * cluster is alive when `nonce` changes, so no clocks are compared.
  */
 export const beaconSchema = z.object({
   cluster: clusterIdSchema,
@@ -34,9 +34,9 @@ export interface BeaconStore {
 type BeaconExchangeOptions = Core & { readonly store: BeaconStore | null }
 
 /**
- * Detects split brain through heartbeat files (beacons) in a shared `--backup-to` directory, which needs no common secret
- * or network route. A cluster that has taken over always writes its beacon. The original cluster writes one
- * only when it sees another live cluster that was created from its data.
+ * Detects split brain through heartbeat files (beacons) in a shared `--backup-to` directory, which needs no
+ * common secret or network route. A cluster that has taken over always writes its beacon. The original
+ * cluster writes one only when it sees another live cluster that was created from its data.
  */
 export class BeaconExchange {
   readonly #options: BeaconExchangeOptions
@@ -54,7 +54,8 @@ export class BeaconExchange {
   start(): void {
     const { store, logger } = this.#options
     if (store === null) return
-    // Log a failure only at debug level, because scheduled backups already report an unusable backup directory.
+    // Log a failure only at debug level, because scheduled backups already report an unusable backup
+    // directory.
     const poll = (): Promise<void> =>
       this.#poll(store).catch((error: unknown) =>
         logger.debug({ reason: String(error) }, 'no beacon was exchanged in the backup directory'),

@@ -12,8 +12,8 @@ const cartsScannedMax = 200
 /** Size at which a page of exported carts ends. The page's last cart may exceed it. */
 const pageSizeBytesMax = 1024 * 1024
 /**
- * Limits the size of each section of carts in the backup file, because a restore loads a whole section into memory. Carts
- * fetched from many members at once are split into several sections.
+ * Limits the size of each section of carts in the backup file, because a restore loads a whole section into
+ * memory. Carts fetched from many members at once are split into several sections.
  */
 const partBounds = { countMax: Number.POSITIVE_INFINITY, sizeBytesMax: 8 * 1024 * 1024 }
 const requestTimeoutMs = 5_000
@@ -25,7 +25,10 @@ type CartExportContext = Pick<Core, 'clock' | 'logger' | 'members' | 'rpc' | 'se
 type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = RequestOf<typeof backupCartsRpc>
 
-/** Serves one page of `backup-carts` from disk, without decoding the carts. They may contain entries that are sold. */
+/**
+ * Serves one page of `backup-carts` from disk, without decoding the carts. They may contain entries that are
+ * sold.
+ */
 export async function readCartPage(
   clock: Clock,
   carts: CartTable,
@@ -58,7 +61,10 @@ export async function readCartPage(
   return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null) }
 }
 
-/** Exports the carts of all users by merging the pages of all members. Most carts have replicas on several members. */
+/**
+ * Exports the carts of all users by merging the pages of all members. Most carts have replicas on several
+ * members.
+ */
 export class CartExport {
   readonly #context: CartExportContext
   readonly #unreached = new Set<MemberId>()
@@ -108,8 +114,8 @@ export class CartExport {
     const allMembers = members.list().map(({ id }) => id)
     const others = allMembers.filter((member) => member !== selfId)
     await fetchFrom(others, until)
-    // While carts move between members, read all members twice. A single pass could miss a cart by reading its new member
-    // before the move and its old member after it.
+    // While carts move between members, read all members twice. A single pass could miss a cart by reading
+    // its new member before the move and its old member after it.
     if (members.placements().length > 1) await fetchFrom(allMembers, until)
     const through = ends.reduce(minCursor, null)
     if (through !== null) for (const user of copies.keys()) if (user > through) copies.delete(user)

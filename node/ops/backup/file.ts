@@ -3,7 +3,8 @@
  *
  * "soukbak", the format version (1 byte), then parts: kind (1 byte), length (4 bytes, big-endian), bytes
  *
- * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all preceding bytes.
+ * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all
+ * preceding bytes.
  */
 
 import { createHash, type Hash } from 'node:crypto'
@@ -21,8 +22,8 @@ const kinds = ['digest', 'carts', 'shop', 'summary', 'image'] as const
 const headerSizeBytes = 5
 const digestSizeBytes = 32
 /**
- * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt length field
- * from exhausting memory.
+ * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt
+ * length field from exhausting memory.
  */
 const partSizeBytesMax = 64 * 1024 * 1024
 
@@ -115,7 +116,9 @@ function corruptBackup(reason: string): SoukError {
   return new SoukError('invalid-request', `this is not a valid backup: ${reason}`)
 }
 
-/** Yields all parts except the checksum, which it verifies last. If it throws, discard everything it yielded. */
+/**
+ * Yields all parts except the checksum, which it verifies last. If it throws, discard everything it yielded.
+ */
 function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
   const digest = createHash('sha256')
   const readExactly = (sizeBytes: number): Buffer => {
@@ -149,7 +152,10 @@ export type OpenFile = () => (sizeBytes: number) => Uint8Array
 /** A backup file whose checksum has been verified. */
 export type Backup = { readonly summary: Summary; readonly parts: () => Generator<Part> }
 
-/** Reads the whole file and verifies its checksum. @throws `invalid-request` if the file is corrupt, truncated or of another format. */
+/**
+ * Reads the whole file and verifies its checksum.
+ * @throws `invalid-request` if the file is corrupt, truncated or of another format.
+ */
 export function verifyBackup(open: OpenFile): Backup {
   let last: Part | null = null
   for (const part of readParts(open())) last = part

@@ -1,4 +1,7 @@
-/** Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and `souk recover`. */
+/**
+ * Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and
+ * `souk recover`.
+ */
 
 import { mergeIndexes, skipAhead, type Timeline } from '../../core/cluster/timelines/timeline.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
@@ -14,17 +17,17 @@ import type { ClusterId } from '../../util/ids.ts'
 export type Fork = Timeline & { readonly members: readonly FormerMember[] }
 
 /**
- * Returns the number from which the restored or recovered cluster `id` continues its order numbers, far beyond `newest`.
- * The jump is at most 12 digits, because people read order numbers aloud.
+ * Returns the number from which the restored or recovered cluster `id` continues its order numbers, far
+ * beyond `newest`. The jump is at most 12 digits, because people read order numbers aloud.
  */
 export function skipOrderNumbers(newest: number, id: ClusterId): number {
   return skipAhead(newest, id, 1e14)
 }
 
 /**
- * Makes order numbers and event ids skip ahead, so that the new cluster reuses none of its parent's, and records the fork.
- * Call it in a transaction. The caller must also skip the catalog version and the log index (`skipAhead`), because settings
- * revisions and session tokens contain log indexes.
+ * Makes order numbers and event ids skip ahead, so that the new cluster reuses none of its parent's, and
+ * records the fork. Call it in a transaction. The caller must also skip the catalog version and the log index
+ * (`skipAhead`), because settings revisions and session tokens contain log indexes.
  */
 export function forkTimeline(tables: OrderRows & FeedRows, { members, ...fork }: Fork): void {
   const { id } = fork
@@ -32,9 +35,11 @@ export function forkTimeline(tables: OrderRows & FeedRows, { members, ...fork }:
   const forkOrder = orders.numberCount()
   orders.skipTo(skipOrderNumbers(forkOrder, id))
   const forkEvent = events.newest()
-  // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent` is 0).
+  // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent`
+  // is 0).
   const firstEvent = skipAhead(Math.max(forkEvent, timelines.current<ShopTimeline>()?.firstEvent ?? 0), id)
-  // Record the new timeline before skipping the event ids, or the skipped ids would count toward the feed's retention limit.
+  // Record the new timeline before skipping the event ids, or the skipped ids would count toward the feed's
+  // retention limit.
   const replaces = mergeIndexes(timelines.current()?.replaces, fork.replaces)
   const timeline: ShopTimeline = { ...fork, replaces, forkOrder, forkEvent, firstEvent }
   timelines.append(timeline, members)

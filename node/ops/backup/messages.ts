@@ -57,7 +57,10 @@ export const backupCartsRpc = rpc('backup-carts', {
 /** The most abandoned timelines or backup files that a member reports. */
 export const abandonedMax = 3
 
-/** The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a backup. */
+/**
+ * The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a
+ * backup.
+ */
 export const backupHeartbeat = fields(heartbeatSchema, {
   backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
   abandonedFiles: z.array(text().max(100)).max(abandonedMax).optional(),

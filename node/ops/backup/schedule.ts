@@ -18,11 +18,13 @@ import {
 } from './scheduler-choice.ts'
 
 /**
- * How often a node checks whether a backup is due. Matches the interval of heartbeats, which carry the other members'
- * backup status.
+ * How often a node checks whether a backup is due. Matches the interval of heartbeats, which carry the other
+ * members' backup status.
  */
 const pollIntervalMs = 1_000
-/** After a failed backup, a member leaves backups to other members for this long, so its disk can be repaired. */
+/**
+ * After a failed backup, a member leaves backups to other members for this long, so its disk can be repaired.
+ */
 const failureBackoffMs = 10 * 60_000
 /** The most erasures that wait for a storage that fails. */
 const unrecordedMax = 100_000
@@ -46,7 +48,10 @@ export type FileRetention = Required<Pick<ScheduleSettings, 'keep' | 'keepDays'>
   readonly nowMs: number
 }
 
-/** Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only by a timeout. */
+/**
+ * Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only
+ * by a timeout.
+ */
 export interface BackupStorage extends BeaconStore, BackupFiles {
   /**
    * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves
@@ -77,10 +82,15 @@ type ScheduleContext = Core & {
   readonly erased: Emitter<[id: UserId | OrderId]>
 }
 
-/** Takes scheduled backups (`--backup-every`), normally on one member at a time. `shouldTakeBackup` picks the member. */
+/**
+ * Takes scheduled backups (`--backup-every`), normally on one member at a time. `shouldTakeBackup` picks the
+ * member.
+ */
 export class BackupScheduler {
   readonly #context: ScheduleContext
-  /** Erasures that the storage does not have yet, oldest first. `#recordErasures` runs while there are any. */
+  /**
+   * Erasures that the storage does not have yet, oldest first. `#recordErasures` runs while there are any.
+   */
   readonly #unrecorded: (UserId | OrderId)[] = []
   #isTaking = false
   #failedUntilMs = 0
@@ -116,7 +126,10 @@ export class BackupScheduler {
       .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule, verifier)))
   }
 
-  /** Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled backups. */
+  /**
+   * Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled
+   * backups.
+   */
   age(): { readonly ageMs: number; readonly everyMs: number } | null {
     const { schedule, fence } = this.#context
     return schedule === null || fence.isCopy() ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
@@ -169,7 +182,10 @@ export class BackupScheduler {
     return { state: this.#isTaking ? 'taking' : isFailed ? 'failed' : 'ready', newestAtMs: this.#newestAtMs }
   }
 
-  /** Returns the members that may take the next backup, in join order, with the primary last because it is the busiest. */
+  /**
+   * Returns the members that may take the next backup, in join order, with the primary last because it is the
+   * busiest.
+   */
   #candidates(): BackupCandidate[] {
     const { members, failureDetector, log, selfId, schedule } = this.#context
     // The failure detector would compute all fields of this node's heartbeat.

@@ -14,12 +14,16 @@ export function newestBackupAtMs(statuses: readonly BackupStatus[]): number {
   return statuses.reduce((newest, { newestAtMs }) => Math.max(newest, newestAtMs), 0)
 }
 
-/** Members take turns to start a due backup. Each waits this much longer than the previous one, as clocks differ. */
+/**
+ * Members take turns to start a due backup. Each waits this much longer than the previous one, as clocks
+ * differ.
+ */
 const staggerMs = 10_000
 
 /**
- * Returns whether `self` should take a backup that has been due for `dueForMs`. The first healthy candidate takes it; the
- * next steps in if the first dies, fails or does nothing. Two candidates may occasionally both take one, which is harmless.
+ * Returns whether `self` should take a backup that has been due for `dueForMs`. The first healthy candidate
+ * takes it; the next steps in if the first dies, fails or does nothing. Two candidates may occasionally both
+ * take one, which is harmless.
  */
 export function shouldTakeBackup(
   self: MemberId,

@@ -9,7 +9,10 @@ import type { Certificate, HttpsPorts } from './port.ts'
 import { Renewer } from './renewer.ts'
 import { acmeSetting } from './state.ts'
 
-/** The operator's own certificate is due this long before it expires, but not before tools such as certbot would renew it. */
+/**
+ * The operator's own certificate is due this long before it expires, but not before tools such as certbot
+ * would renew it.
+ */
 const ownWarning = { msMax: 30 * dayMs, shareOfLifetime: 1 / 4 }
 /** The alphabet of a challenge token is base64url (RFC 8555, section 8.3). Nothing else is ever echoed. */
 const tokenPattern = /^[\w-]{1,256}$/
@@ -59,7 +62,8 @@ export class CertificateService {
 
   /**
    * Makes all certificates due, and gives up the account, whose key can pass this cluster's challenges.
-   * Returns the time of the request. @throws `conflict` without ACME, and like a setting's write
+   * Returns the time of the request.
+   * @throws `conflict` without ACME, and like a setting's write
    */
   async replace(): Promise<number> {
     const { settings, clusterTime } = this.#options
@@ -88,7 +92,10 @@ export class CertificateService {
       : (this.#renewers.get(name)?.current() ?? null)
   }
 
-  /** Returns the key authorization for an HTTP-01 token (RFC 8555, section 8.1), or null. It needs no knowledge of the order. */
+  /**
+   * Returns the key authorization for an HTTP-01 token (RFC 8555, section 8.1), or null. It needs no
+   * knowledge of the order.
+   */
   answerChallenge(token: string): string | null {
     const { account } = this.#options.settings.read(acmeSetting).value
     if (this.#renewers.size === 0 || account === null || !tokenPattern.test(token)) return null

@@ -6,7 +6,9 @@ const decryptedMax = 16
 /** Twice the most keys that a cluster secret can have. */
 const ciphertextsMax = 32
 
-/** Decrypts the private keys of the ACME state, and keeps them readable while the cluster secret is rotated. */
+/**
+ * Decrypts the private keys of the ACME state, and keeps them readable while the cluster secret is rotated.
+ */
 export class PrivateKeys {
   readonly #cipher: Cipher
   /** By thumbprint or chain. It lets this node encrypt a key again even if the old secret is already gone. */
@@ -16,7 +18,9 @@ export class PrivateKeys {
     this.#cipher = cipher
   }
 
-  /** Returns the private key that belongs to `publicPart`, or null if it was encrypted with another secret. */
+  /**
+   * Returns the private key that belongs to `publicPart`, or null if it was encrypted with another secret.
+   */
   read(publicPart: string, ciphertexts: Ciphertexts): string | null {
     const key = this.#decrypted.get(publicPart) ?? this.#cipher.decrypt(ciphertexts)
     if (this.#decrypted.size > decryptedMax) this.#decrypted.clear()
@@ -31,8 +35,9 @@ export class PrivateKeys {
   }
 
   /**
-   * Returns `state` with its private keys also encrypted for the new keys of this node's secret, or null if there are none. It only
-   * adds ciphertexts, so nodes at different steps of a rotation don't undo each other's writes.
+   * Returns `state` with its private keys also encrypted for the new keys of this node's secret, or null if
+   * there are none. It only adds ciphertexts, so nodes at different steps of a rotation don't undo each
+   * other's writes.
    */
   reencrypt({ account, entries }: AcmeState): AcmeState | null {
     const own = this.#cipher.fingerprints()

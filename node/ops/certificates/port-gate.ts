@@ -5,7 +5,10 @@ import type { CertificateService } from './certificates.ts'
 import type { HttpsPorts } from './port.ts'
 
 const pollIntervalMs = 400
-/** How long an impaired node must reach the same verdict before it acts. It outlasts an election, here or among the others. */
+/**
+ * How long an impaired node must reach the same verdict before it acts. It outlasts an election, here or
+ * among the others.
+ */
 const holdMs = 3_000
 
 type PortGateOptions = Core & { readonly https: HttpsPorts | null; readonly certificates: CertificateService }
@@ -13,8 +16,9 @@ type PortGateOptions = Core & { readonly https: HttpsPorts | null; readonly cert
 type Impairment = { readonly kind: 'not-ready' | 'expired' | 'no-primary'; readonly reason: string }
 
 /**
- * Decides whether this node's public ports are open. A browser tries the domain's next address after a refused connection, but not
- * after a 503. An impaired member closes only while another one serves better, so the best remaining nodes always stay open.
+ * Decides whether this node's public ports are open. A browser tries the domain's next address after a
+ * refused connection, but not after a 503. An impaired member closes only while another one serves better, so
+ * the best remaining nodes always stay open.
  */
 export class PortGate {
   /** Emits after each check, a few times a second. */
@@ -79,7 +83,10 @@ export class PortGate {
       : null
   }
 
-  /** Asks as a shopper would, because the peer protocol can't tell a partition from the loss of all other members. */
+  /**
+   * Asks as a shopper would, because the peer protocol can't tell a partition from the loss of all other
+   * members.
+   */
   async #hasBetterPeer(https: HttpsPorts, { kind }: Impairment): Promise<boolean> {
     const { members, selfId } = this.#options
     const peers = members.list().filter(({ id }) => id !== selfId)

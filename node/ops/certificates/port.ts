@@ -20,7 +20,10 @@ export type Cipher = {
 /** Why the certificate authority (CA) issued no certificate. */
 export type OrderFailure = {
   readonly error: string
-  /** `validation` counts against the CA's limit on failed validations. `account` means that the CA has disabled the account. */
+  /**
+   * `validation` counts against the CA's limit on failed validations. `account` means that the CA has
+   * disabled the account.
+   */
   readonly kind: 'validation' | 'account' | 'other'
   /** The CA's Retry-After, or 0. */
   readonly retryAfterMs: number
@@ -41,7 +44,9 @@ export type AcmeClient = {
   order(accountKey: string, name: string): Promise<Certificate | OrderFailure>
 }
 
-/** What the process provides to a node with `--https`. The network calls end within seconds, and never reject. */
+/**
+ * What the process provides to a node with `--https`. The network calls end within seconds, and never reject.
+ */
 export type HttpsPorts = {
   /** The shop's domain, in ASCII. */
   readonly name: string
@@ -55,6 +60,9 @@ export type HttpsPorts = {
   resolve(name: string): Promise<readonly string[]>
   /** Requests an HTTP-01 challenge from one address. Returns the body, or null on failure. */
   fetchChallenge(address: string, token: string): Promise<string | null>
-  /** Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. `orders` is that of `/readyz?orders`. */
+  /**
+   * Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. `orders` is that of
+   * `/readyz?orders`.
+   */
   findReadyNode(host: string, options: { readonly orders: boolean }): Promise<string | null>
 }

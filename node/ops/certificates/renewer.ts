@@ -27,7 +27,10 @@ import {
 const pollIntervalMs = 1_000
 /** How long the other members leave an attempt to a live member: the order, and time to store its outcome. */
 const attemptLeaseMs = orderTimeoutMs + 30_000
-/** A node whose order failed lets the others go first for this many polls, because the fault may be in its own network. */
+/**
+ * A node whose order failed lets the others go first for this many polls, because the fault may be in its own
+ * network.
+ */
 const pollsToYield = 2
 const errorLengthMax = 500
 const selfCheckToken = 'souk-self-check-of-this-address'
@@ -79,7 +82,10 @@ export class Renewer {
     this.#isRequested = true
   }
 
-  /** Returns the certificate to serve. After a change of the CA, that is the former CA's until the new one has issued. */
+  /**
+   * Returns the certificate to serve. After a change of the CA, that is the former CA's until the new one has
+   * issued.
+   */
   current(): Certificate | null {
     const state = this.#read()
     const usable = [this.#entry(state), ...state.entries].flatMap((entry) =>
@@ -176,7 +182,10 @@ export class Renewer {
     })
   }
 
-  /** Requests a challenge from every address. Returns null if the result is incomplete and has just changed, as while a host starts. */
+  /**
+   * Requests a challenge from every address. Returns null if the result is incomplete and has just changed,
+   * as while a host starts.
+   */
   async #measureReach(thumbprint: string): Promise<Reach | null> {
     const { https, name, members, draining, clock } = this.#options
     const addresses = await https.resolve(name)

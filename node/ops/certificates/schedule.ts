@@ -4,17 +4,31 @@ import { hourMs } from '../../util/durations.ts'
 import { exponentialDelayMs } from '../../util/timing.ts'
 import type { Attempt, Entry, Reach } from './state.ts'
 
-/** Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is fixed. */
+/**
+ * Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is
+ * fixed.
+ */
 export const validationsPerHour = { retry: 3, improved: 4, fixed: 5 } as const
 const backoff = { minMs: 5_000, maxMs: hourMs }
-/** Let's Encrypt suspends a domain after about 1,000 consecutive failures, so a lasting failure is retried less often. */
+/**
+ * Let's Encrypt suspends a domain after about 1,000 consecutive failures, so a lasting failure is retried
+ * less often.
+ */
 const lastingFailure = { attempts: 100, delayMs: 6 * hourMs }
-/** The delay between attempts at the first certificate while some addresses don't answer, as before all hosts have joined. */
+/**
+ * The delay between attempts at the first certificate while some addresses don't answer, as before all hosts
+ * have joined.
+ */
 const incompleteDelayMs = hourMs / 4
 const retryAfterMsMax = 24 * hourMs
-/** Only private CAs issue certificates with a shorter lifetime. For those, the delays shrink in proportion. */
+/**
+ * Only private CAs issue certificates with a shorter lifetime. For those, the delays shrink in proportion.
+ */
 const publicLifetimeMsMin = 96 * hourMs
-/** How far the calendars of two members may differ. A time further ahead was recorded under a wrong clock, and delays nothing. */
+/**
+ * How far the calendars of two members may differ. A time further ahead was recorded under a wrong clock, and
+ * delays nothing.
+ */
 const skewMsMax = 60_000
 
 function remainingMs(sinceMs: number, delayMs: number, nowMs: number): number {

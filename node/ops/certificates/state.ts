@@ -10,7 +10,10 @@ const entriesMax = 2 * (1 + aliasesMax)
 const ciphertexts = z.record(text(), text())
 
 const reachSchema = z.object({
-  /** The addresses that answer the challenge, or the members in service if they are more, as behind a NAT without hairpinning. */
+  /**
+   * The addresses that answer the challenge, or the members in service if they are more, as behind a NAT
+   * without hairpinning.
+   */
   count: z.int(),
   /** Whether every address of the domain answers the challenge. */
   isComplete: z.boolean(),
@@ -76,7 +79,10 @@ export function findEntry({ entries }: AcmeState, name: string, directoryUrl: st
   return found ?? { name, directoryUrl, certificate: null, attempt: null }
 }
 
-/** Returns `state` with `entry` added or replaced. Over the limit, it drops an entry without a certificate first. */
+/**
+ * Returns `state` with `entry` added or replaced. Over the limit, it drops an entry without a certificate
+ * first.
+ */
 export function withEntry(state: AcmeState, entry: Entry): AcmeState {
   const replaced = findEntry(state, entry.name, entry.directoryUrl)
   const others = state.entries

@@ -47,7 +47,10 @@ export class JoinTokenService {
     return this.#filterValid(this.#records.list(joinTokenRecords))
   }
 
-  /** Creates a token, and forgets the expired ones. @throws `conflict` if 100 are valid. */
+  /**
+   * Creates a token, and forgets the expired ones.
+   * @throws `conflict` if 100 are valid.
+   */
   async create(ttlMs: number): Promise<JoinTokenRecord> {
     const { random, clusterTime, stores } = this.#core
     const token = {
@@ -71,7 +74,8 @@ export class JoinTokenService {
   }
 
   /**
-   * Records a use from an IP address. It goes through the log, so a node that has missed a revocation can't accept the token.
+   * Records a use from an IP address. It goes through the log, so a node that has missed a revocation can't
+   * accept the token.
    * @throws `forbidden` if the token is not valid.
    */
   async redeem(id: string, address: string): Promise<void> {
@@ -82,7 +86,10 @@ export class JoinTokenService {
     })
   }
 
-  /** Checks a token against the local replica. @throws `forbidden` if it is not valid. */
+  /**
+   * Checks a token against the local replica.
+   * @throws `forbidden` if it is not valid.
+   */
   check(id: string): void {
     findToken(this.list(), id)
   }

@@ -32,8 +32,8 @@ export type EventMessage = {
 }
 
 /**
- * Returns the events that describe how the member list changed. Matches members by name, not id, because a node that
- * rejoins with an empty disk is the same node to an operator.
+ * Returns the events that describe how the member list changed. Matches members by name, not id, because a
+ * node that rejoins with an empty disk is the same node to an operator.
  */
 export function describeMemberChanges(
   before: readonly MemberRecord[],
@@ -114,7 +114,9 @@ export type FormerPrimary = {
   readonly node: string
   readonly term: number
   readonly absence: Absence | null
-  /** What the former primary reported about itself in its last heartbeat. Null if it is no longer a member. */
+  /**
+   * What the former primary reported about itself in its last heartbeat. Null if it is no longer a member.
+   */
   readonly report: SelfReport | null
   /** True if the former primary's process paused recently. */
   readonly hasStalled: boolean
@@ -129,13 +131,15 @@ const transferReasons: { readonly [trouble: string]: string } = {
   behind: 'its catalog is behind',
 }
 
-/** Returns why the primary changed, or null if that is not known yet. With `isFinal`, guesses instead of null. */
+/**
+ * Returns why the primary changed, or null if that is not known yet. With `isFinal`, guesses instead of null.
+ */
 export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): string | null {
   const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']
   const transferredTerm = report?.transferredTerm ?? 0
-  // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its role without
-  // recording a transfer.
+  // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its
+  // role without recording a transfer.
   if (transferredTerm >= term || (absence === null && trouble !== undefined)) {
     const ineligible = isEligible ? null : 'it is no longer eligible to vote'
     const cause = trouble ?? (isDraining ? 'it is draining' : ineligible)

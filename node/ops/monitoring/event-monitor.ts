@@ -17,16 +17,23 @@ import { readSelfReport } from './self-report.ts'
 import type { StatsHistory } from './stats-history.ts'
 
 const pollIntervalMs = 500
-/** How long to wait for the former primary to report why it stepped down. Longer than a typical process pause. */
+/**
+ * How long to wait for the former primary to report why it stepped down. Longer than a typical process pause.
+ */
 const reasonWaitMs = 3_000
-/** A process pause of the former primary is given as the cause of a change of primary if it was reported this recently. */
+/**
+ * A process pause of the former primary is given as the cause of a change of primary if it was reported this
+ * recently.
+ */
 const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
 const backfillAttemptsMax = 10
 
 type EventMonitorOptions = Core & { clusterEvents: ClusterEvents; statsHistory: StatsHistory }
 
-/** Records what happens to members as cluster events, with causes. Runs on every node and needs no primary. */
+/**
+ * Records what happens to members as cluster events, with causes. Runs on every node and needs no primary.
+ */
 export class EventMonitor {
   readonly #options: EventMonitorOptions
   readonly #downSinceMs = new Map<MemberId, number>()
@@ -77,8 +84,8 @@ export class EventMonitor {
     const former = this.#primary
     this.#primary = primary
     this.#flushPendingChange(true)
-    // A node that has just started does not record who the primary is. It copies that event from a peer, whose version also
-    // says why the primary changed.
+    // A node that has just started does not record who the primary is. It copies that event from a peer,
+    // whose version also says why the primary changed.
     if (former === null && primary.id !== this.#options.selfId) return
     if (former === null || former.id === primary.id) return this.#recordPrimary(primary, null)
     this.#pendingChange = { primary, former, sinceMs: this.#options.clock.monotonicMs() }

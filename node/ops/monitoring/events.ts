@@ -17,7 +17,10 @@ export class ClusterEvents {
     this.#startedAt = formatInstant(Math.round(options.clock.wallMs()))
   }
 
-  /** Records an event and notifies subscribers. Logs `error` as an error if it is given, else `sentence` as info. */
+  /**
+   * Records an event and notifies subscribers. Logs `error` as an error if it is given, else `sentence` as
+   * info.
+   */
   record({ kind, node, sentence }: EventMessage, error?: string): void {
     const { clock, logger } = this.#options
     this.#lastMs = Math.max(this.#lastMs + 1, Math.round(clock.wallMs()))
@@ -44,7 +47,8 @@ export class ClusterEvents {
   /** Prepends the events that another member observed before this node started. */
   backfill(events: readonly ClusterEvent[]): void {
     const [first] = this.#events
-    // Detects a peer's event that this node has also recorded since it started, so that it is not listed twice.
+    // Detects a peer's event that this node has also recorded since it started, so that it is not listed
+    // twice.
     const isOwn = ({ at, sentence }: ClusterEvent): boolean =>
       at > this.#startedAt && this.#events.some((own) => own.sentence === sentence)
     const earlier = events.filter((event) => first === undefined || (event.at < first.at && !isOwn(event)))

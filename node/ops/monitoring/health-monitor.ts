@@ -6,14 +6,21 @@ import type { Health } from './health.ts'
 import type { StatusReporter } from './status.ts'
 
 const pollIntervalMs = 500
-/** A gap this long between health checks means that the process was paused, so `incidentAfterMs` starts over. */
+/**
+ * A gap this long between health checks means that the process was paused, so `incidentAfterMs` starts over.
+ */
 const stallThresholdMs = 4 * pollIntervalMs
-/** How long a health problem must last to be logged. Longer than an election, restart or failure detection takes. */
+/**
+ * How long a health problem must last to be logged. Longer than an election, restart or failure detection
+ * takes.
+ */
 const incidentAfterMs = 10_000
 
 type HealthMonitorOptions = Environment & { clusterEvents: ClusterEvents; status: StatusReporter }
 
-/** Returns a key that identifies an incident: the kind and nodes of the worst issue, or else the health state. */
+/**
+ * Returns a key that identifies an incident: the kind and nodes of the worst issue, or else the health state.
+ */
 function toIncidentKey({ state, troubles: [worst] }: Health): string {
   return state === 'troubled' ? `${worst?.kind} ${worst?.nodes.join(' ')}` : state
 }
@@ -35,7 +42,10 @@ export class HealthMonitor {
     every(this.#options.clock, pollIntervalMs, () => this.#poll())
   }
 
-  /** Checks the cluster's health. Logs a problem once it has lasted `incidentAfterMs`, and its end immediately. */
+  /**
+   * Checks the cluster's health. Logs a problem once it has lasted `incidentAfterMs`, and its end
+   * immediately.
+   */
   #poll(): void {
     const health = this.#options.status.health()
     const nowMs = this.#options.clock.monotonicMs()

@@ -70,7 +70,10 @@ export type Health = {
   readonly troubles: readonly HealthIssue[]
 }
 
-/** A voter and its liveness. `node` is its name, or null if it is no longer a member and so can't be restarted. */
+/**
+ * A voter and its liveness. `node` is its name, or null if it is no longer a member and so can't be
+ * restarted.
+ */
 export type Voter = { readonly node: string | null; readonly alive: boolean }
 
 /** What the health check knows about one member. */
@@ -85,7 +88,10 @@ export type MemberState = Pick<SelfReport, 'failedEntry' | 'skippedEntry'> & {
   readonly oldestUnderReplicatedMs: number
   /** True while the member is assigned fewer shoppers because it is overloaded. */
   readonly isOverloaded: boolean
-  /** What the member has yet to replicate, per kind of data. Null until it has compared its data with its peers. */
+  /**
+   * What the member has yet to replicate, per kind of data. Null until it has compared its data with its
+   * peers.
+   */
   readonly backlogs: BacklogReport['backlogs']
 }
 
@@ -128,8 +134,8 @@ export type HealthInput = {
 }
 
 /**
- * How long a cart may be under-replicated before that is a health issue. Anti-entropy runs every two seconds, but needs
- * much longer after a node with many carts has died.
+ * How long a cart may be under-replicated before that is a health issue. Anti-entropy runs every two seconds,
+ * but needs much longer after a node with many carts has died.
  */
 const underReplicatedThresholdMs = 60_000
 
@@ -177,7 +183,8 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
     return blockingIssue('not-a-member', [self], `${self} was removed from the cluster`, remedy)
   }
   if (!isMember) return blockingIssue('not-a-member', [self], `${self} is in no cluster`, null)
-  // The other members are up but reject this node. Suggest no remedy, since nothing needs to be started or recovered.
+  // The other members are up but reject this node. Suggest no remedy, since nothing needs to be started or
+  // recovered.
   if (refusal !== null) return blockingIssue('not-a-member', [self], refusal, null)
   // Until the voters are known, assume that they are the eligible members.
   const electorate = voters.length === 0 ? eligible : voters
@@ -271,7 +278,8 @@ function hasIssue(
   kind: MemberIssueKind,
   { absence, trouble, underReplicatedCarts, oldestUnderReplicatedMs, isOverloaded }: MemberState,
 ): boolean {
-  // If a member that is down reported a storage failure in its last heartbeat, show that failure instead of "down".
+  // If a member that is down reported a storage failure in its last heartbeat, show that failure instead of
+  // "down".
   if (trouble === 'storage-failed' && absence !== null) return kind === trouble
   if (kind === 'dead' || kind === 'silent' || kind === 'stopped') return absence === kind
   if (absence !== null) return false
@@ -461,8 +469,8 @@ function describeCutLinks({ cutLinks }: HealthInput): HealthIssue[] {
 }
 
 /**
- * Returns an issue if there are fewer voters than the cluster should have, as while a new node catches up. The cluster then
- * tolerates fewer failures.
+ * Returns an issue if there are fewer voters than the cluster should have, as while a new node catches up.
+ * The cluster then tolerates fewer failures.
  */
 function findVoterShortage({ voters, eligible }: HealthInput): HealthIssue | null {
   const count = voters.filter(({ node }) => node !== null).length

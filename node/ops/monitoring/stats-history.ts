@@ -37,9 +37,15 @@ type StatsHistoryOptions = Core<{ readonly orders: OrderTable }>
 export class StatsHistory {
   readonly #options: StatsHistoryOptions
   readonly #orders = emptySeries()
-  /** Each member's samples. Keyed by name, not id, so that a node that rejoins with an empty disk keeps its history. */
+  /**
+   * Each member's samples. Keyed by name, not id, so that a node that rejoins with an empty disk keeps its
+   * history.
+   */
   readonly #members = new Map<string, MemberSeries>()
-  /** Each member's count of 5xx responses at the last sample, from which the increase per interval is computed. */
+  /**
+   * Each member's count of 5xx responses at the last sample, from which the increase per interval is
+   * computed.
+   */
   readonly #failures = new Map<string, number>()
   #ordersCount: number | null = null
   /** Latencies of shopper requests since the last sample, in microseconds. */
@@ -109,7 +115,8 @@ export class StatsHistory {
     const counts = heartbeats.flatMap(({ stats }) => stats?.orders ?? [])
     const count = counts.length === 0 ? null : Math.max(...counts)
     const before = this.#ordersCount
-    // Record the orders placed since the previous total. The first total has no predecessor, so it yields no sample.
+    // Record the orders placed since the previous total. The first total has no predecessor, so it yields no
+    // sample.
     append(this.#orders, count === null || before === null ? null : Math.max(0, count - before))
     this.#ordersCount = count ?? before
     for (const { node, info, stats } of heartbeats) {
@@ -126,7 +133,10 @@ export class StatsHistory {
     }
   }
 
-  /** Returns a node's 5xx responses since the last sample. `count` is its total, which resets when it restarts. */
+  /**
+   * Returns a node's 5xx responses since the last sample. `count` is its total, which resets when it
+   * restarts.
+   */
   #failuresSince(node: string, count: number): number {
     const before = this.#failures.get(node) ?? count
     this.#failures.set(node, count)

@@ -95,7 +95,10 @@ export class StatusReporter {
     return describeUpgrade({ ...upgrades.status(), members: members.list(), nowMs: clusterTime.calendarMs() })
   }
 
-  /** Returns the status of one member. @throws `not-found` */
+  /**
+   * Returns the status of one member.
+   * @throws `not-found`
+   */
   member(node: NodeName) {
     const member = this.#options.members.byName(node)
     if (member === null) throw new SoukError('not-found', `${node} is no longer a member`)

@@ -8,7 +8,9 @@ type Input = UpgradeStatus & {
   readonly nowMs: number
 }
 
-/** Returns where an upgrade stands, for `/api/cluster`. `sentence` is null while this node is in no cluster. */
+/**
+ * Returns where an upgrade stands, for `/api/cluster`. `sentence` is null while this node is in no cluster.
+ */
 export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }: Input) {
   const finalizesAt = finalizesInMs === null ? null : formatInstant(nowMs + finalizesInMs)
   const groups = [...Map.groupBy(members, ({ release }) => release)]

@@ -11,7 +11,9 @@ import type { HealthIssue } from '../monitoring/health.ts'
 import { monitoringModule } from '../monitoring/module.ts'
 import type { ClusterView } from '../monitoring/status.ts'
 
-/** Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one. */
+/**
+ * Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one.
+ */
 const leaseDurationMs = 5 * 60_000
 
 type Lease = { readonly node: NodeName; readonly expiresAtMs: number }
@@ -49,7 +51,9 @@ const releaseLease = command('restart.release', {
   },
 })
 
-/** The issues of the whole cluster that a restart would make worse. A failing backup, for example, is not one. */
+/**
+ * The issues of the whole cluster that a restart would make worse. A failing backup, for example, is not one.
+ */
 const redundancyIssues = new Set<HealthIssue['kind']>(['few-voters', 'few-disks', 'replicating', 'cut-link'])
 
 function checkDispensable({ node, members, condition }: ClusterView, acceptsDowntime: boolean): void {
@@ -81,7 +85,8 @@ export const restartsModule = defineModule({
     restartLease: {
       /**
        * Acquires or renews the lease for this node, which should then stop at once.
-       * @throws `conflict` if the cluster can't spare the node now; `needs-confirmation` if it is too small to ever do so.
+       * @throws `conflict` if the cluster can't spare the node now; `needs-confirmation` if it is too small
+       * to ever do so.
        */
       async acquire(acceptsDowntime = false): Promise<void> {
         checkDispensable(cluster.view(), acceptsDowntime)

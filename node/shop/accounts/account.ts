@@ -4,7 +4,10 @@ import { omitUndefined, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 
-/** Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or empty for an imported customer who has set no password yet. */
+/**
+ * Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or
+ * empty for an imported customer who has set no password yet.
+ */
 export const accountRecordSchema = z.object({
   id: userIdSchema,
   email: text().min(3).max(254),
@@ -20,8 +23,9 @@ export const accountRecordSchema = z.object({
 export type AccountRecord = z.infer<typeof accountRecordSchema>
 
 /**
- * The events about an account. Their subject is its id. The subject version of `account.email-changed` is the number of the
- * change, and that of an event with a link the account's `sessionsSince`, so that a later revocation voids the link.
+ * The events about an account. Their subject is its id. The subject version of `account.email-changed` is the
+ * number of the change, and that of an event with a link the account's `sessionsSince`, so that a later
+ * revocation voids the link.
  */
 export const accountEventTypes = [
   'account.created',
@@ -35,7 +39,10 @@ export const accountEventTypes = [
 /** Most previous e-mail addresses that are stored per account. */
 export const previousEmailsMax = 5
 
-/** Schema of an account without its credentials and session state. `previousEmails` is absent if there are none. */
+/**
+ * Schema of an account without its credentials and session state. `previousEmails` is absent if there are
+ * none.
+ */
 export const accountSummarySchema = accountRecordSchema
   .pick({ id: true, email: true, name: true, createdAt: true, isEmailVerified: true })
   .extend({ previousEmails: z.array(text()).optional() })
@@ -70,8 +77,8 @@ export type UserInfo = {
 }
 
 /**
- * An authenticated user. `sessionsSince` is the log index at which the account's sessions were last revoked. The session
- * token carries it, and becomes invalid when the account's value increases.
+ * An authenticated user. `sessionsSince` is the log index at which the account's sessions were last revoked.
+ * The session token carries it, and becomes invalid when the account's value increases.
  */
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
 

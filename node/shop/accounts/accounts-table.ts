@@ -30,12 +30,14 @@ type AccountChange = { index: LogIndex; user: UserId }
 /** The session tokens that one log entry revoked. */
 type RevokedTokens = { readonly index: LogIndex; readonly tokens: readonly RevokedToken[] }
 
-/** SQL that reads an account's `sessionsSince`. SQLite uses the index on it only if both expressions match. */
+/**
+ * SQL that reads an account's `sessionsSince`. SQLite uses the index on it only if both expressions match.
+ */
 const sessionsSince = `json_extract(json, '$.sessionsSince')`
 
 /**
- * Expired `revoked_tokens` rows deleted per token revocation command. Each command adds only one row, so expired rows can't
- * pile up.
+ * Expired `revoked_tokens` rows deleted per token revocation command. Each command adds only one row, so
+ * expired rows can't pile up.
  */
 const purgeBatchSize = 4
 
@@ -123,7 +125,10 @@ export class AccountTable {
     return this.#connection.one<{ client: string | null }>(sql, id)?.client ?? null
   }
 
-  /** Stores an account's password reset request times and newest client, and appends the newest request's event, if the account exists. */
+  /**
+   * Stores an account's password reset request times and newest client, and appends the newest request's
+   * event, if the account exists.
+   */
   setResetRequestTimes(
     id: UserId,
     timesMs: readonly number[],
@@ -150,7 +155,9 @@ export class AccountTable {
     this.#appendEvent('account.deleted', id)
   }
 
-  /** Deletes the account and revokes its sessions. Unlike `delete`, it leaves its orders their personal data. */
+  /**
+   * Deletes the account and revokes its sessions. Unlike `delete`, it leaves its orders their personal data.
+   */
   replace(id: UserId, successor: UserId, index: LogIndex): void {
     const sql = 'INSERT INTO replaced_accounts (user, successor, replaced_index) VALUES (?, ?, ?)'
     this.#connection.run(sql, id, successor, index)

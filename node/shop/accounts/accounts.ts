@@ -44,8 +44,8 @@ import { Revocations } from './revocations.ts'
 /** Most guest cart merges that wait for a retry. */
 const pendingMergesMax = 1_000
 /**
- * Most attempts to merge a guest's cart into the account's cart after a login. With backoff they take about ten minutes,
- * after which the guest's cart stays unmerged.
+ * Most attempts to merge a guest's cart into the account's cart after a login. With backoff they take about
+ * ten minutes, after which the guest's cart stays unmerged.
  */
 const mergeAttemptsMax = 120
 /** Timeout of the linearizable read of a profile, after which a stale read is tried. */
@@ -56,8 +56,8 @@ const clusterPrefixLength = 8
 
 type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
 /**
- * The input of a password reset. `since` is the account's `sessionsSince` (the log index of its last session revocation)
- * when the link was requested. A reset changes that value, so a link works only once.
+ * The input of a password reset. `since` is the account's `sessionsSince` (the log index of its last session
+ * revocation) when the link was requested. A reset changes that value, so a link works only once.
  */
 type PasswordReset = Omit<Credentials, 'email'> & {
   readonly user: UserId
@@ -109,12 +109,18 @@ export class UserService {
     this.#revocations.start()
   }
 
-  /** Returns the next page of accounts, ordered by id; empty after the last. @throws `no-primary` */
+  /**
+   * Returns the next page of accounts, ordered by id; empty after the last.
+   * @throws `no-primary`
+   */
   async listAfter(after: UserId | null): Promise<AccountSummary[]> {
     return await this.#context.log.query(accountsAfter, { after })
   }
 
-  /** Creates a guest and assigns its home server. @throws `no-home` */
+  /**
+   * Creates a guest and assigns its home server.
+   * @throws `no-home`
+   */
   async createGuest(): Promise<AuthenticatedUser> {
     const { clusterTime, homes, random } = this.#context
     const { user, location } = await homes.create(() => createGuestId(clusterTime.nowMs(), random.bytes(12)))
@@ -143,8 +149,8 @@ export class UserService {
   }
 
   /**
-   * Handles a retried registration: logs in to the account that the first attempt created, or creates it again if it has
-   * been erased since.
+   * Handles a retried registration: logs in to the account that the first attempt created, or creates it
+   * again if it has been erased since.
    */
   async #registerAgain(account: AccountRecord, input: Registration): Promise<AuthenticatedUser> {
     try {
@@ -173,7 +179,10 @@ export class UserService {
     return account
   }
 
-  /** Creates the account and returns its id. A retry returns the first attempt's id, which may not be `account.id`. */
+  /**
+   * Creates the account and returns its id. A retry returns the first attempt's id, which may not be
+   * `account.id`.
+   */
   async #create(account: AccountRecord, id: CommandId): Promise<UserId> {
     const { user } = await this.#context.log.propose(createAccount, id, { account }, { waitLocal: true })
     return user
@@ -205,7 +214,8 @@ export class UserService {
   }
 
   /**
-   * Returns the user's profile and home assignment. If no voter responds, the profile has only the id and kind.
+   * Returns the user's profile and home assignment. If no voter responds, the profile has only the id and
+   * kind.
    * @throws `unauthorized` if the account was deleted
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
@@ -228,7 +238,8 @@ export class UserService {
     try {
       const staleRead = { isLinearizable: false, timeoutMs: staleReadTimeoutMs }
       const found = await log.query(accountById, { user }, staleRead)
-      // If the stale read finds no account, return a minimal profile, because the replica may only be lagging.
+      // If the stale read finds no account, return a minimal profile, because the replica may only be
+      // lagging.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
       if (!isSoukError(error)) throw error
@@ -247,7 +258,10 @@ export class UserService {
     return await this.endSessions(setPassword, { user, previousHash, passwordHash })
   }
 
-  /** Changes the e-mail address like `changePassword`, which also voids reset links. @throws `email-taken`, `too-many-requests` */
+  /**
+   * Changes the e-mail address like `changePassword`, which also voids reset links.
+   * @throws `email-taken`, `too-many-requests`
+   */
   async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>): Promise<LogIndex> {
     const email = cleanEmail(change.email)
     if (!accountRecordSchema.shape.email.safeParse(email).success)
@@ -257,7 +271,8 @@ export class UserService {
   }
 
   /**
-   * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`. The limits on e-mail count by `client`.
+   * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`. The
+   * limits on e-mail count by `client`.
    * @throws `no-primary`, `outcome-unknown`
    */
   async requestPasswordReset({ email, id, client }: ResetRequest): Promise<void> {
@@ -277,7 +292,8 @@ export class UserService {
     const { hasher, homes, random } = this.#context
     const account = await this.#accountOrSuccessor(link.user)
     if (account.id !== link.user || (account.sessionsSince ?? 0) !== link.since) {
-      // The reset link is used up. If the new password is already set, this is a retry after a lost response: log in.
+      // The reset link is used up. If the new password is already set, this is a retry after a lost response:
+      // log in.
       if (await hasher.verify(password, account.passwordHash || null))
         return await this.#completeLogin(account, guest)
       throw new SoukError('forbidden', 'this link has already been used')
@@ -297,14 +313,17 @@ export class UserService {
     return account
   }
 
-  /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */
+  /**
+   * Revokes all sessions of the account.
+   * @throws `no-primary`, `outcome-unknown`
+   */
   async logOutEverywhere(user: UserId): Promise<void> {
     await this.endSessions(revokeSessions, { user })
   }
 
   /**
-   * Proposes a command that revokes an account's sessions. This node rejects those sessions by the time it responds; other
-   * nodes do once they have pulled the change.
+   * Proposes a command that revokes an account's sessions. This node rejects those sessions by the time it
+   * responds; other nodes do once they have pulled the change.
    */
   async endSessions<Body extends { readonly user: UserId }>(
     command: CommandDefinition<never, Body, { sessionsSince: LogIndex }>,
@@ -318,7 +337,10 @@ export class UserService {
     return sessionsSince
   }
 
-  /** Verifies the password and returns its hash, so that a later command can check that it has not changed since. */
+  /**
+   * Verifies the password and returns its hash, so that a later command can check that it has not changed
+   * since.
+   */
   async verifyPassword(user: UserId, password: string): Promise<string> {
     if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
     const { passwordHash } = await this.#accountById(user)
@@ -333,7 +355,10 @@ export class UserService {
     return account
   }
 
-  /** Gives a guest's cart and orders to an account. Retries failures in the background, so that the login succeeds. */
+  /**
+   * Gives a guest's cart and orders to an account. Retries failures in the background, so that the login
+   * succeeds.
+   */
   async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
     assert(!isGuest(account), 'a guest cart merges only into an account')
     const { log, logger } = this.#context
@@ -364,7 +389,10 @@ export class UserService {
     this.#mergeTimers.set(name, cancel)
   }
 
-  /** Revokes a session: here before it resolves, on connected nodes within a second, on the others when they reconnect. */
+  /**
+   * Revokes a session: here before it resolves, on connected nodes within a second, on the others when they
+   * reconnect.
+   */
   async revoke(tokenId: string, expiresAtMs: number): Promise<void> {
     await this.#revocations.revoke({ id: tokenId, expiresAtMs })
   }
@@ -375,8 +403,8 @@ export class UserService {
   }
 
   /**
-   * Returns whether a session is invalid: logged out, of an erased account, or issued before the shop was restored from a
-   * backup. `since` and `cluster` come from the session token.
+   * Returns whether a session is invalid: logged out, of an erased account, or issued before the shop was
+   * restored from a backup. `since` and `cluster` come from the session token.
    */
   isRevoked(session: { id: string; user: UserId; since: LogIndex; cluster?: string | null }): boolean {
     const { cluster = null } = session
@@ -385,8 +413,8 @@ export class UserService {
   }
 
   /**
-   * Returns whether session tokens issued by `cluster` are valid. They survive `souk recover`, but not a restore, which
-   * loses the revocations made after the backup.
+   * Returns whether session tokens issued by `cluster` are valid. They survive `souk recover`, but not a
+   * restore, which loses the revocations made after the backup.
    */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true

@@ -13,7 +13,10 @@ const addressesQuery = query('addresses', {
   response: z.array(savedAddressSchema).max(addressesMax),
 })
 
-/** The saved addresses of accounts, stored on voters. Every method can throw `no-primary` or `outcome-unknown`. */
+/**
+ * The saved addresses of accounts, stored on voters. Every method can throw `no-primary` or
+ * `outcome-unknown`.
+ */
 export class AddressBook {
   readonly #context: AccountContext
 
@@ -28,7 +31,10 @@ export class AddressBook {
     return isGuest(user) ? [] : await this.#context.log.query(addressesQuery, { user })
   }
 
-  /** Inserts or replaces an address by id. @throws `not-found` for a guest, `conflict` beyond `addressesMax` */
+  /**
+   * Inserts or replaces an address by id.
+   * @throws `not-found` for a guest, `conflict` beyond `addressesMax`
+   */
   async save(user: UserId, address: SavedAddress): Promise<void> {
     const parsed = savedAddressSchema.safeParse(address)
     // Validate before proposing: voters can't apply a log entry that does not parse.

@@ -21,14 +21,20 @@ import { accountText, addressText, guestLinkText } from './digest.ts'
 /** Most password reset requests per account and sliding window, which prevents mail flooding. */
 const resetRequestsMax = 3
 const resetRequestWindowMs = 3_600_000
-/** Most e-mail changes per account and sliding window. It is below `previousEmailsMax`, so each previous address can be told. */
+/**
+ * Most e-mail changes per account and sliding window. It is below `previousEmailsMax`, so each previous
+ * address can be told.
+ */
 const emailChangesMax = 3
 const emailChangeWindowMs = 86_400_000
 
 /** Validates the result of a command that revokes all sessions of an account. */
 export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
 
-/** Updates the running hash of all account data for a row that changes from `before` to `after` (null: no row). */
+/**
+ * Updates the running hash of all account data for a row that changes from `before` to `after` (null: no
+ * row).
+ */
 function updateDigest(tables: AccountRows, before: string | null, after: string | null): void {
   const digest = new RunningDigest(tables.accounts.digest())
   if (before !== null) digest.remove(before)
@@ -55,7 +61,9 @@ export const createAccount = command('account.create', {
   },
 })
 
-/** A compare-and-set precondition: `previousHash` is the hash that the proposer verified the password against. */
+/**
+ * A compare-and-set precondition: `previousHash` is the hash that the proposer verified the password against.
+ */
 type PasswordPrecondition = { readonly user: UserId; readonly previousHash: string }
 
 /** Returns the account, or a rejection if it no longer exists or its password has changed. */
@@ -95,8 +103,8 @@ export const setPassword = command('account.password', {
 })
 
 /**
- * Sets the password of whoever has opened a reset link, which proves the e-mail address, and revokes all sessions.
- * If somebody else may have filled the account, an empty one with the id `successor` replaces it.
+ * Sets the password of whoever has opened a reset link, which proves the e-mail address, and revokes all
+ * sessions. If somebody else may have filled the account, an empty one with the id `successor` replaces it.
  */
 export const resetPassword = command('account.reset-password', {
   level: 1,
@@ -167,8 +175,9 @@ export const revokeSessions = command('account.revoke-sessions', {
 })
 
 /**
- * Records the request for a password reset, or for the link that verifies the address, rate-limited per account. The result is always null, so it reveals neither whether the
- * account exists nor whether the limit was hit.
+ * Records the request for a password reset, or for the link that verifies the address, rate-limited per
+ * account. The result is always null, so it reveals neither whether the account exists nor whether the limit
+ * was hit.
  */
 export const recordPasswordReset = command('account.record-password-reset', {
   level: 1,
@@ -189,7 +198,10 @@ export const recordPasswordReset = command('account.record-password-reset', {
   },
 })
 
-/** Marks an account's address as verified, unless its sessions were revoked after `since`, as by a change of the address. */
+/**
+ * Marks an account's address as verified, unless its sessions were revoked after `since`, as by a change of
+ * the address.
+ */
 export const verifyEmail = command('account.verify-email', {
   level: 1,
   body: z.object({ user: userIdSchema, since: z.int().min(0) }),

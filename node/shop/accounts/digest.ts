@@ -1,4 +1,7 @@
-/** The inputs of the accounts digest. Voters compare it during a rolling upgrade, so these formats must not change. */
+/**
+ * The inputs of the accounts digest. Voters compare it during a rolling upgrade, so these formats must not
+ * change.
+ */
 
 import type { RunningDigestSpec } from '../../core/state/layout.ts'
 import type { UserId } from '../../util/ids.ts'

@@ -6,8 +6,8 @@ import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
 
 /**
- * An account's erasure in progress. The orders of `user` (the account or a guest linked to it) have been processed through
- * log index `afterIndex`.
+ * An account's erasure in progress. The orders of `user` (the account or a guest linked to it) have been
+ * processed through log index `afterIndex`.
  */
 export type ErasureJob = { readonly account: UserId; readonly user: UserId; readonly afterIndex: LogIndex }
 

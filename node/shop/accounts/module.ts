@@ -115,9 +115,15 @@ export const accountsModule = defineModule({
     payload: {
       /** The account's current state. Absent if it was deleted. */
       account: accountRecordSchema.pick({ id: true, email: true, name: true }),
-      /** For `account.email-changed`: the address before the change, which should be told. Absent if it was erased. */
+      /**
+       * For `account.email-changed`: the address before the change, which should be told. Absent if it was
+       * erased.
+       */
       previousEmail: text(),
-      /** For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the request. */
+      /**
+       * For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the
+       * request.
+       */
       sessionsSince: z.int().min(0),
       /** The same for the link that verifies the address. */
       verificationSince: z.int().min(0),

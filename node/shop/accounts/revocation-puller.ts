@@ -6,9 +6,15 @@ import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revocationsMemberList, revocationChanges } from './messages.ts'
 
-/** Most logged-out accounts, and most erased accounts, in one page of revocations: at most 3 MB with their guests. */
+/**
+ * Most logged-out accounts, and most erased accounts, in one page of revocations: at most 3 MB with their
+ * guests.
+ */
 const accountsPerPageMax = 500
-/** Most linked guests that are erased along with their account, newest first. The account's erasure job lists them all. */
+/**
+ * Most linked guests that are erased along with their account, newest first. The account's erasure job lists
+ * them all.
+ */
 const guestsPerAccountMax = 50
 /** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
 const revokedPerPageMax = 50
@@ -46,7 +52,8 @@ export function followRevocations(context: AccountContext, eraser: Eraser): void
 
 async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise<void> {
   const { loggedOut, revoked, erased, erasures, throughIndex } = page
-  // Revoke sessions before erasing users: erasing may wait for a cart's lock, and a stolen session must end at once.
+  // Revoke sessions before erasing users: erasing may wait for a cart's lock, and a stolen session must end
+  // at once.
   if (loggedOut.length > 0 || revoked.length > 0)
     await writeDurably(local, () => {
       for (const { user, index } of loggedOut) local.revocations.revokeBefore(user, index)
@@ -74,7 +81,8 @@ function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
     { rows: erased, limit: accountsPerPageMax },
     { rows: revoked, limit: revokedPerPageMax },
   ])
-  // Leave later rows to their own page, or each page of a long list would repeat the start of the other lists.
+  // Leave later rows to their own page, or each page of a long list would repeat the start of the other
+  // lists.
   const inPage = <Row extends { readonly index: LogIndex }>(rows: readonly Row[]): Row[] =>
     rows.filter(({ index }) => index <= throughIndex)
   const erasedAccounts = inPage(erased).flatMap(({ index, user: account }) => {

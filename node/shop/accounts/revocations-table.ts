@@ -25,7 +25,9 @@ export class RevocationTable {
     return this.#connection.run(sql, ...values)
   }
 
-  /** Returns whether the session was revoked, alone or with all of its account's, or the account was erased. */
+  /**
+   * Returns whether the session was revoked, alone or with all of its account's, or the account was erased.
+   */
   has({ id, user, since }: { id: string; user: UserId; since: LogIndex }): boolean {
     const cached = this.#cache.get(id)
     if (cached?.user === user && cached.since === since) return cached.isRevoked
@@ -49,7 +51,10 @@ export class RevocationTable {
     this.#write('DELETE FROM sessions_since WHERE user = ?', user)
   }
 
-  /** Stores revoked tokens, keeping the later expiry of a duplicate. `isInLog` is false until they are committed. */
+  /**
+   * Stores revoked tokens, keeping the later expiry of a duplicate. `isInLog` is false until they are
+   * committed.
+   */
   revoke(tokens: readonly RevokedToken[], { isInLog }: { isInLog: boolean }): void {
     // The WHERE clause skips writes that would change nothing.
     const sql = `INSERT INTO revoked_tokens (id, expires_at_ms, is_in_log) VALUES (?, ?, ?)

@@ -8,7 +8,9 @@ import { revokeTokens } from './commands.ts'
 import { revocationsTopic } from './messages.ts'
 
 const retryDelayMs = 1_000
-/** Delay before a node proposes gossiped revocations to the log, in case their sender crashed before doing so. */
+/**
+ * Delay before a node proposes gossiped revocations to the log, in case their sender crashed before doing so.
+ */
 const fallbackProposeDelayMs = 10_000
 const purgeIntervalMs = 600_000
 /** Expired token revocations deleted per batch. One batch blocks the event loop for about 20 ms. */
@@ -18,15 +20,15 @@ const purgeBatchDelayMs = 1_000
 const lifetimeMaxMs = 400 * 86_400_000
 
 /**
- * Spreads the revocation of single sessions by gossip and through the log. The number of revoked tokens is not limited:
- * each takes 100 bytes until it expires, and creating a session costs more than that.
+ * Spreads the revocation of single sessions by gossip and through the log. The number of revoked tokens is
+ * not limited: each takes 100 bytes until it expires, and creating a session costs more than that.
  */
 export class Revocations {
   readonly #context: AccountContext
   #isProposing = false
   /**
-   * The id of the last revoked token sent. The next batch starts after it, so that gossip cycles through all uncommitted
-   * revocations while there is no primary.
+   * The id of the last revoked token sent. The next batch starts after it, so that gossip cycles through all
+   * uncommitted revocations while there is no primary.
    */
   #cursor = ''
   #isScheduled = false
@@ -44,7 +46,8 @@ export class Revocations {
   /** Resolves once the revocation is durable on this node, then spreads it in the background. */
   async revoke(token: RevokedToken): Promise<void> {
     const { clock, clusterTime, homes, stores } = this.#context
-    // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be wrong.
+    // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be
+    // wrong.
     if (token.expiresAtMs <= clusterTime.persistedMs()) return
     await homes.commit.write(() => stores.local.revocations.revoke([token], { isInLog: false }))
     if (!clock.isStopped) this.#proposeBatch()
@@ -103,7 +106,9 @@ export class Revocations {
     })
   }
 
-  /** Stores token revocations received by gossip, which is faster than the log and works without a primary. */
+  /**
+   * Stores token revocations received by gossip, which is faster than the log and works without a primary.
+   */
   #onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
     const { clusterTime, logger } = this.#context
     const nowMs = clusterTime.nowMs()

@@ -36,7 +36,10 @@ export class AuditTable {
     this.#connection.run('INSERT INTO audit_log (json) VALUES (?)', JSON.stringify(entry))
   }
 
-  /** Returns the matches among the next entries. @throws `invalid-request` for a cursor of another list */
+  /**
+   * Returns the matches among the next entries.
+   * @throws `invalid-request` for a cursor of another list
+   */
   page(query: AuditQuery): AuditPage {
     const { cursor, limit } = query
     const before =

@@ -32,7 +32,10 @@ class AuditService {
     log.handleQuery(pageQuery, (request) => stores.shop.audit.page(request))
   }
 
-  /** Returns a page of entries, newest first. @throws `invalid-request` for a cursor of another list, `no-primary` */
+  /**
+   * Returns a page of entries, newest first.
+   * @throws `invalid-request` for a cursor of another list, `no-primary`
+   */
   async list({ limit, cursor, ...filter }: AuditQuery): Promise<AuditPage> {
     const page: AuditPage = { items: [], next: cursor ?? null }
     for (let slice = 0; slice < slicesMax; slice += 1) {
@@ -45,7 +48,10 @@ class AuditService {
     return page
   }
 
-  /** Records an action of the current request's staff member, such as an export. @throws `no-primary`, `outcome-unknown` */
+  /**
+   * Records an action of the current request's staff member, such as an export.
+   * @throws `no-primary`, `outcome-unknown`
+   */
   async record(action: string, subject = ''): Promise<void> {
     await this.#log.submit(recordAction, { action, subject })
   }

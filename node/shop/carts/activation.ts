@@ -3,21 +3,27 @@ import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
-/** Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at its next use. */
+/**
+ * Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at
+ * its next use.
+ */
 export const activeCartsMax = 20_000
 const retriesPerTickMax = 100
 /**
- * Most quorum reads in a row for a cart whose home assignment keeps changing. After that the cart is served, but flagged as
- * possibly missing changes.
+ * Most quorum reads in a row for a cart whose home assignment keeps changing. After that the cart is served,
+ * but flagged as possibly missing changes.
  */
 const attemptsMax = 3
 
-/** A cart's last quorum read: whether it reached the quorum, and the epoch and monotonic time at which it began. */
+/**
+ * A cart's last quorum read: whether it reached the quorum, and the epoch and monotonic time at which it
+ * began.
+ */
 type Activation = { complete: boolean; epoch: number | null; atMs: number }
 
 /**
- * Tracks which carts this home server has activated, that is, brought up to date by a quorum read. That is needed once per
- * epoch of the cart's home assignment.
+ * Tracks which carts this home server has activated, that is, brought up to date by a quorum read. That is
+ * needed once per epoch of the cart's home assignment.
  */
 export class CartActivation {
   readonly #context: CartContext
@@ -71,7 +77,10 @@ export class CartActivation {
     this.#incomplete.clear()
   }
 
-  /** Activates the cart unless it is already active at the current epoch. Concurrent calls share one quorum read. */
+  /**
+   * Activates the cart unless it is already active at the current epoch. Concurrent calls share one quorum
+   * read.
+   */
   async activate(user: UserId): Promise<void> {
     const { homes } = this.#context
     const recovery = homes.stalls.pending(user)
@@ -114,8 +123,8 @@ export class CartActivation {
       .toArray()
       .map(async (user) => {
         this.#incomplete.delete(user)
-        // If this node is no longer the home server, forget that it read the cart from a quorum. A membership change can make
-        // it the home server again at the same epoch, and it must then read the cart again.
+        // If this node is no longer the home server, forget that it read the cart from a quorum. A membership
+        // change can make it the home server again at the same epoch, and it must then read the cart again.
         if (!this.#context.homes.isHome(user) || !this.isActive(user)) return this.deactivate(user)
         this.#incomplete.add(user)
         await this.#pull(user)

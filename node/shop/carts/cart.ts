@@ -18,8 +18,8 @@ export const quantityMax = 999
 /** Most lines in one order. */
 export const orderLinesMax = 500
 /**
- * Maximum length of the cart `hash` that clients see: 64 hex digits, a dot, in base64 up to five bytes for each line's
- * price, a dot, and the total.
+ * Maximum length of the cart `hash` that clients see: 64 hex digits, a dot, in base64 up to five bytes for
+ * each line's price, a dot, and the total.
  */
 export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3) + 1 + 16
 
@@ -33,7 +33,9 @@ export const cartViewSchema = z.object({
     z.object({
       ...lineShape,
       metadata: metadataSchema.optional(),
-      /** The units of the same variant in earlier lines, which take its stock first. Absent if there are none. */
+      /**
+       * The units of the same variant in earlier lines, which take its stock first. Absent if there are none.
+       */
       unitsBefore: z.int().optional(),
       /** Empty if the variant no longer exists. `unitPrice` is then zero. */
       handle: z.union([handleSchema, z.literal('')]),
@@ -48,7 +50,10 @@ export const cartViewSchema = z.object({
   total: z.number(),
   currency: currencySchema,
   hash: text(),
-  /** False if acknowledged changes may be missing or sold entries shown, because a new home server reached no quorum yet. */
+  /**
+   * False if acknowledged changes may be missing or sold entries shown, because a new home server reached no
+   * quorum yet.
+   */
   complete: z.boolean(),
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
   /** True if the cart shows no trace of an order, which saves asking the voters for one. */
@@ -68,7 +73,9 @@ export type CartItemView = CartView['items'][number]
 /** A quantity of a variant that is being ordered, or that a merge added. */
 export type CartLineView = CartView['merged'][number]
 
-/** The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`. */
+/**
+ * The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`.
+ */
 export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 
 const metadata = metadataSchema.optional()

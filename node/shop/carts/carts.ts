@@ -26,7 +26,9 @@ import { CartStore, type CartTransaction, type Change } from './store.ts'
 import { UnfinishedCarts } from './unfinished.ts'
 import { buildCartView } from './view.ts'
 
-/** Interval at which a new home server retries the quorum read of carts for which too few replicas responded. */
+/**
+ * Interval at which a new home server retries the quorum read of carts for which too few replicas responded.
+ */
 const retryIntervalMs = 1_000
 
 function getQuantity(document: CartDocument, key: LineKey): number {
@@ -34,14 +36,19 @@ function getQuantity(document: CartDocument, key: LineKey): number {
   return document.contents().lines.find((line) => toLineId(line) === id)?.quantity ?? 0
 }
 
-/** Returns whether the cart reflects the change. A retried removal may have missed entries on its first attempt. */
+/**
+ * Returns whether the cart reflects the change. A retried removal may have missed entries on its first
+ * attempt.
+ */
 function hasEffect(document: CartDocument, change: CartEdit): boolean {
   if (change.kind === 'add') return true
   if (change.kind === 'clear') return document.contents().lines.length === 0
   return getQuantity(document, change) === (change.kind === 'set' ? change.quantity : 0)
 }
 
-/** Shopping carts. Forwards requests to the home server, serves carts as a home server, and stores replicas. */
+/**
+ * Shopping carts. Forwards requests to the home server, serves carts as a home server, and stores replicas.
+ */
 export class CartService {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -55,14 +62,20 @@ export class CartService {
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
   /** Emitted when this node acknowledges a change as the cart's home server. */
   readonly acknowledged = new Emitter<[]>()
-  /** Emitted for an order without an outcome that has waited a while, or that a new home server found in a cart. */
+  /**
+   * Emitted for an order without an outcome that has waited a while, or that a new home server found in a
+   * cart.
+   */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
   /** Emitted when a member subscribes to a cart whose home server is this node. */
   readonly subscribed = new Emitter<[user: UserId, subscriber: MemberId]>()
   readonly #callView
   readonly #callChange
   readonly #merged: MergedNotices
-  /** Pending order → the users whose carts hold its intent. Login copies a guest's intents to the account's cart. */
+  /**
+   * Pending order → the users whose carts hold its intent. Login copies a guest's intents to the account's
+   * cart.
+   */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
 
   constructor(context: CartContext) {
@@ -93,7 +106,10 @@ export class CartService {
     this.#connect()
   }
 
-  /** Registers the listeners that connect cart storage, replication and anti-entropy to each other and to the core. */
+  /**
+   * Registers the listeners that connect cart storage, replication and anti-entropy to each other and to the
+   * core.
+   */
   #connect(): void {
     const context = this.#context
     this.#activation.activated.on((user) => this.#onActivated(user))
@@ -153,8 +169,8 @@ export class CartService {
   }
 
   /**
-   * Reads the cart from its home server. Only the purpose `visit` counts as activity of the shopper. Throws like
-   * `HomeCaller`.
+   * Reads the cart from its home server. Only the purpose `visit` counts as activity of the shopper. Throws
+   * like `HomeCaller`.
    */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
     return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
@@ -173,8 +189,8 @@ export class CartService {
   }
 
   /**
-   * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result, which starts the
-   * expiry of the notice about items that a merge added.
+   * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result, which
+   * starts the expiry of the notice about items that a merge added.
    * @throws `no-home`
    */
   async viewAtHome(user: UserId, isShown = true): Promise<CartView> {
@@ -188,26 +204,37 @@ export class CartService {
     return buildCartView(this.#context, user, this.peek(user), { complete: this.isComplete(user), merged })
   }
 
-  /** Returns a view of the local replica, even if this node is not the home server, or null if there is none. */
+  /**
+   * Returns a view of the local replica, even if this node is not the home server, or null if there is none.
+   */
   localView(user: UserId): CartView | null {
     const document = this.peek(user)
     if (document === null) return null
     return buildCartView(this.#context, user, document, { complete: this.isComplete(user) })
   }
 
-  /** Returns whether this cart was read from a quorum of replicas and is not waiting for a guest's cart to merge. */
+  /**
+   * Returns whether this cart was read from a quorum of replicas and is not waiting for a guest's cart to
+   * merge.
+   */
   isComplete(user: UserId): boolean {
     return this.#activation.isComplete(user) && !this.#guests.isAwaited(user)
   }
 
-  /** Returns the local replica, with its sold entries marked, without locking or activating it. Null if there is none. */
+  /**
+   * Returns the local replica, with its sold entries marked, without locking or activating it. Null if there
+   * is none.
+   */
   peek(user: UserId): CartDocument | null {
     const document = this.#store.get(user)?.document ?? null
     if (document !== null) this.sold.mark(user, document)
     return document
   }
 
-  /** Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per `key`. */
+  /**
+   * Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per
+   * `key`.
+   */
   async changeAtHome(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
     const { metrics, nodeConfig, stores } = this.#context
 
@@ -218,11 +245,11 @@ export class CartService {
     const edit = resolveChange({ variants: stores.shop.variants, document }, change, toKey)
     const raises = edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > getQuantity(document, edit))
     const { update } = document.edit(edit, writer, toKey?.(edit))
-    // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied change never fails.
-    // Throwing rolls the edit back.
+    // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied
+    // change never fails. Throwing rolls the edit back.
     if (raises && update !== null) checkForSale(edit.variant, stores.shop.variants.get(edit.variant))
-    // Report the cart as incomplete if a retried change is not reflected in it. The first attempt may have run on a home
-    // server that lacked some of the entries to remove.
+    // Report the cart as incomplete if a retried change is not reflected in it. The first attempt may have
+    // run on a home server that lacked some of the entries to remove.
     const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, edit))
     const committed = await transaction.commit()
     lock.release()
@@ -235,7 +262,8 @@ export class CartService {
 
     // The change is applied, so don't throw `no-home` from here on: a 503 would claim that nothing happened.
     using _readLock = await this.#store.lock(user)
-    // If another node has become the home server, it may have changes that this replica lacks: report it as incomplete.
+    // If another node has become the home server, it may have changes that this replica lacks: report it as
+    // incomplete.
     const cart = this.#context.homes.isHome(user)
       ? this.#buildHomeView(user, true)
       : buildCartView(this.#context, user, this.peek(user) ?? document, { complete: false })
@@ -243,7 +271,8 @@ export class CartService {
   }
 
   /**
-   * Brings the cart up to date with a quorum read if needed, and acquires its lock, which `read` and `begin` require.
+   * Brings the cart up to date with a quorum read if needed, and acquires its lock, which `read` and `begin`
+   * require.
    */
   async lock(user: UserId): Promise<Lock> {
     await this.#activation.activate(user)
@@ -258,13 +287,19 @@ export class CartService {
     return this.#activation.refresh(user)
   }
 
-  /** Returns the locked cart's document, or an empty one. @throws `no-home` unless this node is the home server */
+  /**
+   * Returns the locked cart's document, or an empty one.
+   * @throws `no-home` unless this node is the home server
+   */
   read(user: UserId): CartDocument {
     this.#checkIsHome(user)
     return this.peek(user) ?? this.#store.read(user)
   }
 
-  /** Begins a transaction on the locked cart. @throws `no-home` unless this node is the home server */
+  /**
+   * Begins a transaction on the locked cart.
+   * @throws `no-home` unless this node is the home server
+   */
   begin(user: UserId): CartTransaction {
     this.#checkIsHome(user)
     const transaction = this.#store.begin(user, { mayCompact: true })
@@ -274,8 +309,8 @@ export class CartService {
 
   #checkIsHome(user: UserId): void {
     if (this.#context.homes.isHome(user)) return
-    // Check for an erased user first: erasure also deletes the home assignment, and the request must then fail instead of
-    // moving on to another home server.
+    // Check for an erased user first: erasure also deletes the home assignment, and the request must then
+    // fail instead of moving on to another home server.
     this.#store.checkNotErased(user)
     throw notHome(this.#context.homes.assignment(user))
   }
@@ -298,8 +333,8 @@ export class CartService {
   }
 
   /**
-   * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. If `change` is null
-   * (a retried request), sends the cart only if too few replicas have it.
+   * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. If
+   * `change` is null (a retried request), sends the cart only if too few replicas have it.
    */
   replicate(user: UserId, change: Change | null): Promise<number> {
     return this.#replication.replicate(user, change)
@@ -310,18 +345,19 @@ export class CartService {
     if (!this.#context.homes.isHome(user)) return
     if (merged !== undefined) {
       this.#context.metrics.add('cart_merges_total')
-      // Tell the shopper about merged items, except during a new home server's first quorum read, in which the whole cart
-      // arrives by merges.
+      // Tell the shopper about merged items, except during a new home server's first quorum read, in which
+      // the whole cart arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
-      // A non-voter has no record of sales from before it stored the cart, so it must ask the voters about new entries.
+      // A non-voter has no record of sales from before it stored the cart, so it must ask the voters about
+      // new entries.
       if (merged.length > 0 && !this.sold.appliesLog()) this.#activation.markIncomplete(user)
     }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
   /**
-   * Records an order's outcome for every local cart that it concerns. Only a cart that holds the order's intent is written,
-   * and it is not replicated, because every member learns of the outcome itself.
+   * Records an order's outcome for every local cart that it concerns. Only a cart that holds the order's
+   * intent is written, and it is not replicated, because every member learns of the outcome itself.
    */
   async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     const own = this.#store.get(user)
@@ -337,7 +373,10 @@ export class CartService {
     }
   }
 
-  /** Brings the users' carts into the cache without blocking the event loop. Call it before handling many at once. */
+  /**
+   * Brings the users' carts into the cache without blocking the event loop. Call it before handling many at
+   * once.
+   */
   prefetch(users: Iterable<UserId>): Promise<void> {
     return prefetch(this.#context, users)
   }
@@ -365,7 +404,10 @@ export class CartService {
     }
   }
 
-  /** Merges the cart's other replicas, and asks the voters which entries are sold. Returns whether both quorums responded. */
+  /**
+   * Merges the cart's other replicas, and asks the voters which entries are sold. Returns whether both
+   * quorums responded.
+   */
   async #fetch(user: UserId): Promise<boolean> {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
@@ -374,12 +416,16 @@ export class CartService {
     return (await this.sold.fetch(user, readTags, untilMs - clock.monotonicMs())) && hasAllChanges
   }
 
-  /** Pushes a cart to the live members of its server set, after this node has read it from a quorum as its home server. */
+  /**
+   * Pushes a cart to the live members of its server set, after this node has read it from a quorum as its
+   * home server.
+   */
   #onActivated(user: UserId): void {
     this.#onReassigned(user)
     if (this.#store.get(user) === null) return
     this.#reportPendingIntents(user)
-    // Push even if all replicas are current: the push carries the assignment, which fences the previous home server.
+    // Push even if all replicas are current: the push carries the assignment, which fences the previous home
+    // server.
     this.#replication.stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
       this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })
@@ -388,7 +434,8 @@ export class CartService {
   #onDeactivated(user: UserId): void {
     this.#activation.deactivate(user)
     this.#merged.delete(user)
-    // Check the cart on a later tick, when its new home assignment is in effect and determines this node's role.
+    // Check the cart on a later tick, when its new home assignment is in effect and determines this node's
+    // role.
     this.#context.clock.defer(() => this.#onReassigned(user))
   }
 

@@ -11,7 +11,9 @@ export function isExpiredGuest(user: UserId, clusterTimeMs: number, guestCartDay
   return isGuest(user) && toDay(clusterTimeMs) - guestDay(user) > guestCartDays
 }
 
-/** Returns whether the user is a guest past the grace period, whose data is deleted and no longer replicated. */
+/**
+ * Returns whether the user is a guest past the grace period, whose data is deleted and no longer replicated.
+ */
 export function isOverdueGuest(user: UserId, clusterTimeMs: number, guestCartDays: number): boolean {
   return isExpiredGuest(user, clusterTimeMs, guestCartDays + guestGraceDays)
 }

@@ -15,11 +15,13 @@ import type { StoredCart } from './stored-cart.ts'
 
 const mergeTimeoutMs = 3_000
 /**
- * Interval at which changes that reach a guest's cart after the login are merged into the account's cart. Such changes are
- * rare, and are stored safely until then.
+ * Interval at which changes that reach a guest's cart after the login are merged into the account's cart.
+ * Such changes are rare, and are stored safely until then.
  */
 const lateIntervalMs = 2_000
-/** Maximum guest carts queued to merge again after a post-login change. Others are found again in the table. */
+/**
+ * Maximum guest carts queued to merge again after a post-login change. Others are found again in the table.
+ */
 const lateGuestsMax = 10_000
 /** Unfinished carts examined per interval after the queue has overflowed. */
 const refillCountMax = 200
@@ -35,7 +37,10 @@ const sweepIntervalMs = 10_000
 type MergeRequest = RequestOf<typeof guestMergeRpc>
 type MergeResponse = ResponseOf<typeof guestMergeRpc>
 
-/** The result of an edit, and whether `--cart-acks` replicas, or all of a smaller server set, have the cart after it. */
+/**
+ * The result of an edit, and whether `--cart-acks` replicas, or all of a smaller server set, have the cart
+ * after it.
+ */
 export type Mutation<T> = { readonly value: T; readonly isReplicated: boolean }
 
 type GuestCarts = {
@@ -56,7 +61,10 @@ export class GuestMerger {
   /** The rest of the pass over the table that finds the guests that did not fit in `#late`. */
   #overflow: Generator<UserId, void> | null = null
   readonly #marks: MergeMarks
-  /** Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for each. */
+  /**
+   * Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for
+   * each.
+   */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
   constructor(context: CartContext, store: CartStore, carts: GuestCarts) {
@@ -78,7 +86,9 @@ export class GuestMerger {
     repeatingTask(this.#context, sweepIntervalMs, () => this.#sweep(), errorMessage)
   }
 
-  /** The number of guest carts to merge again, plus the number of accounts that still wait for a guest's cart. */
+  /**
+   * The number of guest carts to merge again, plus the number of accounts that still wait for a guest's cart.
+   */
   get pendingCount(): number {
     return this.#late.size + this.#awaited.size
   }
@@ -89,8 +99,8 @@ export class GuestMerger {
   }
 
   /**
-   * Merges the guest's cart into the account's. Idempotent. If it fails, the guest's cart is marked with the account, and
-   * its server set completes the merge later, even if this node crashes.
+   * Merges the guest's cart into the account's. Idempotent. If it fails, the guest's cart is marked with the
+   * account, and its server set completes the merge later, even if this node crashes.
    * @throws `no-home` if either home server is unreachable
    */
   async merge(guest: UserId, account: UserId): Promise<void> {
@@ -114,15 +124,18 @@ export class GuestMerger {
     this.#stopWaiting(guest, account)
   }
 
-  /** Merges an encoded guest cart, and returns whether the result is replicated. Runs on the account's home server. */
+  /**
+   * Merges an encoded guest cart, and returns whether the result is replicated. Runs on the account's home
+   * server.
+   */
   async #mergeState(account: UserId, bytes: Uint8Array): Promise<boolean> {
     const document = this.#store.load(bytes)
     return (await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))).isReplicated
   }
 
   /**
-   * Sends the local copy of a guest's cart to the account's home server, because the guest's home server may be behind.
-   * Returns whether the merge is replicated.
+   * Sends the local copy of a guest's cart to the account's home server, because the guest's home server may
+   * be behind. Returns whether the merge is replicated.
    */
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<boolean> {
     const { home } = await this.#context.homes.find(account, { mustConfirm: true })
@@ -187,8 +200,8 @@ export class GuestMerger {
   }
 
   /**
-   * Handles `guest-merge`. The account's home server performs the merge. The guest's home server marks the cart as
-   * forwarded and returns it.
+   * Handles `guest-merge`. The account's home server performs the merge. The guest's home server marks the
+   * cart as forwarded and returns it.
    */
   async #handleMerge({ guest, account, copy }: MergeRequest): Promise<MergeResponse> {
     if (!isGuest(guest) || isGuest(account))
@@ -205,8 +218,8 @@ export class GuestMerger {
   }
 
   /**
-   * Marks the guest's cart as merged into `account`, and returns it encoded. An empty cart is marked too, because another
-   * replica may have entries that have not arrived yet.
+   * Marks the guest's cart as merged into `account`, and returns it encoded. An empty cart is marked too,
+   * because another replica may have entries that have not arrived yet.
    */
   async #forwardCart(guest: UserId, account: UserId): Promise<Uint8Array> {
     const { value } = await this.#carts.mutate(guest, (cart) => {
@@ -252,7 +265,10 @@ export class GuestMerger {
     }
   }
 
-  /** Merges the local replica. Without a mark as the result, the cart's next change or the next scan merges it again. */
+  /**
+   * Merges the local replica. Without a mark as the result, the cart's next change or the next scan merges it
+   * again.
+   */
   async #mergeAgain(guest: UserId): Promise<MergeMark | null> {
     const { homes, stores } = this.#context
     // The lock keeps uncommitted changes out of the document, so that `hash` describes it.
@@ -265,7 +281,8 @@ export class GuestMerger {
     const document = this.#carts.peek(guest) ?? cart.document
     const { hash } = cart
     const copy = document.encode()
-    // An intent may still have to be proposed, or its contact removed, so the scans must keep finding the cart.
+    // An intent may still have to be proposed, or its contact removed, so the scans must keep finding the
+    // cart.
     const hasIntents = document.intents().length > 0
     lock.release()
     const isReplicated = await this.#attempt(() => this.#pushReplica(guest, account, copy))

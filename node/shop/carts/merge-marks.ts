@@ -5,12 +5,15 @@ import { guestsMergedRpc } from './messages.ts'
 
 const timeoutMs = 3_000
 
-/** Says that the account's replicas have this content of the guest's cart, and that the content has no order intent. */
+/**
+ * Says that the account's replicas have this content of the guest's cart, and that the content has no order
+ * intent.
+ */
 export type MergeMark = { readonly user: UserId; readonly hash: string }
 
 /**
- * Stores merge marks on all replicas of the guests' carts. A mark is true of its content on any node and at any time, so marks
- * need no order, and a lost one costs only a load or a repeated merge.
+ * Stores merge marks on all replicas of the guests' carts. A mark is true of its content on any node and at
+ * any time, so marks need no order, and a lost one costs only a load or a repeated merge.
  */
 export class MergeMarks {
   readonly #context: CartContext

@@ -5,8 +5,8 @@ import { LruMap } from '../../util/lru.ts'
 
 const cartsMax = 10_000
 /**
- * How long the notice that a merge added items to a cart is repeated after it was first shown, in case that response was
- * lost.
+ * How long the notice that a merge added items to a cart is repeated after it was first shown, in case that
+ * response was lost.
  */
 const shownForMs = 10_000
 

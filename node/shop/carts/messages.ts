@@ -11,8 +11,8 @@ import { cartChangeSchema, cartViewSchema } from './cart.ts'
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
 /**
- * Most bytes of carts in one message: half a network frame, which leaves room for the other fields and for a last cart that
- * crosses the limit.
+ * Most bytes of carts in one message: half a network frame, which leaves room for the other fields and for a
+ * last cart that crosses the limit.
  */
 const cartsSizeBytesMax = frameSizeBytesMax / 2
 /** Most carts in one `cart-copy`. It can take more than other messages, because no side loads a document. */
@@ -102,8 +102,8 @@ export const cartPushRpc = rpc('cart-push', {
     assignments: z.array(z.object({ user: userIdSchema, assignment: homeAssignmentSchema })),
     membersVersion: index,
   }),
-  // Accept pushes from removed members, which may hold the only copy of acknowledged changes. This is no security risk,
-  // because a removed member could rejoin and push the same data.
+  // Accept pushes from removed members, which may hold the only copy of acknowledged changes. This is no
+  // security risk, because a removed member could rejoin and push the same data.
   openTo: 'removed-members',
 })
 
@@ -127,12 +127,16 @@ const copyResultSchema = z.enum(['stored', 'absent', 'differs', 'refused'])
 /**
  * - `stored`: the receiver has this content durably, and the same home assignment.
  * - `absent`: it has no replica, and wants the row.
- * - `differs`: it has another content or assignment, is using the cart, or found the row damaged. It needs a `cart-push`.
+ * - `differs`: it has another content or assignment, is using the cart, or found the row damaged. It needs a
+ *   `cart-push`.
  * - `refused`: it must not store the cart.
  */
 export type CopyResult = z.infer<typeof copyResultSchema>
 
-/** Copies stored rows to a member that has no replica of them. It never changes a replica. `results` follow `carts`. */
+/**
+ * Copies stored rows to a member that has no replica of them. It never changes a replica. `results` follow
+ * `carts`.
+ */
 export const cartCopyRpc = rpc('cart-copy', {
   request: z.object({ carts: z.array(cartCopySchema).max(cartsPerCopyMax), membersVersion: index }),
   response: z.object({ results: z.array(copyResultSchema).max(cartsPerCopyMax), membersVersion: index }),
@@ -159,7 +163,10 @@ const envelopeSchema = z.object({ content: text().max(frameSizeBytesMax), digest
 /** A message as JSON text, with its SHA-256 digest. */
 export type Envelope = z.infer<typeof envelopeSchema>
 
-/** Anti-entropy: takes a `cart-push` through the primary to the member `to`, and its response back. Only `to` opens it. */
+/**
+ * Anti-entropy: takes a `cart-push` through the primary to the member `to`, and its response back. Only `to`
+ * opens it.
+ */
 export const cartRelayRpc = rpc('cart-relay', {
   request: z.object({ to: memberIdSchema, membersVersion: index, envelope: envelopeSchema }),
   response: envelopeSchema,
@@ -170,7 +177,10 @@ export const guestMergeRpc = rpc('guest-merge', {
   request: z.object({
     guest: userIdSchema,
     account: userIdSchema,
-    /** The sender's replica of the guest's cart. Without it, the receiver fetches the cart from its home server. */
+    /**
+     * The sender's replica of the guest's cart. Without it, the receiver fetches the cart from its home
+     * server.
+     */
     copy: base64.optional(),
   }),
   response: z.object({
@@ -187,10 +197,16 @@ export const guestsMergedRpc = rpc('guests-merged', {
 })
 
 const cartWatermarkSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
-/** Says that the edits numbered in (`after`, `through`] by this incarnation are on every member of their server sets. */
+/**
+ * Says that the edits numbered in (`after`, `through`] by this incarnation are on every member of their
+ * server sets.
+ */
 export type CartWatermark = z.infer<typeof cartWatermarkSchema>
 
-/** Heartbeat fields: how many carts a member stores, how many it has yet to replicate (`BacklogCounts`), and its watermark. */
+/**
+ * Heartbeat fields: how many carts a member stores, how many it has yet to replicate (`BacklogCounts`), and
+ * its watermark.
+ */
 export const cartsHeartbeat = fields(heartbeatSchema, {
   carts: z.int().min(0),
   undeliveredCarts: z.int().min(0),

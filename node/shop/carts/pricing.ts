@@ -15,7 +15,10 @@ type HashedLine = {
   readonly metadata?: Metadata | undefined
 }
 
-/** Hashes what the shopper sees (variants, metadata, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
+/**
+ * Hashes what the shopper sees (variants, metadata, quantities, unit prices, currency) to 64 hex digits,
+ * ignoring line order.
+ */
 export function cartHash(lines: readonly HashedLine[], currency: string): string {
   return hashSorted(sortByVariant(lines), currency)
 }
@@ -32,9 +35,9 @@ function sortByVariant<Line extends HashedLine>(lines: readonly Line[]): Line[] 
 }
 
 /**
- * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in id order. The prices let
- * checkout distinguish a price change from a cart change. They are not trusted: they must match the hash, and the state
- * machine compares them with the catalog.
+ * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in id order. The
+ * prices let checkout distinguish a price change from a cart change. They are not trusted: they must match
+ * the hash, and the state machine compares them with the catalog.
  */
 export function encodeCartToken(lines: readonly HashedLine[], currency: string): string {
   const sorted = sortByVariant(lines)
@@ -45,18 +48,27 @@ export function encodeCartToken(lines: readonly HashedLine[], currency: string):
   return `${hash}.${Buffer.from(bytes).toString('base64url')}`
 }
 
-/** Appends the total with shipping, tax and discount to a cart's `hash`. Without one, the shopper saw the sum of the lines. */
+/**
+ * Appends the total with shipping, tax and discount to a cart's `hash`. Without one, the shopper saw the sum
+ * of the lines.
+ */
 export function withShownTotal(token: string, total: number): string {
   return `${token}.${total}`
 }
 
-/** Returns the total that `withShownTotal` appended, or null. It is not trusted: the state machine compares it with its own. */
+/**
+ * Returns the total that `withShownTotal` appended, or null. It is not trusted: the state machine compares it
+ * with its own.
+ */
 export function readShownTotal(token: string): number | null {
   const total = token.split('.', 3)[2] ?? ''
   return /^\d{1,16}$/.test(total) && Number.isSafeInteger(Number(total)) ? Number(total) : null
 }
 
-/** Splits a client's cart `hash` into the hash and the displayed prices in id order (null if absent or invalid). */
+/**
+ * Splits a client's cart `hash` into the hash and the displayed prices in id order (null if absent or
+ * invalid).
+ */
 export function decodeCartToken(shown: string): { hash: string; prices: readonly number[] | null } {
   const [hash = '', encoded = ''] = shown.split('.', 2)
   if (encoded === '') return { hash, prices: null }
@@ -65,7 +77,8 @@ export function decodeCartToken(shown: string): { hash: string; prices: readonly
   let weight = 1
   for (const byte of Buffer.from(encoded, 'base64url')) {
     value += (byte & 0x7f) * weight
-    // Limit the varint's weight too: a long run of 0x80 bytes would otherwise make it infinite, and the price NaN.
+    // Limit the varint's weight too: a long run of 0x80 bytes would otherwise make it infinite, and the price
+    // NaN.
     if (value > priceAmountMax || weight > priceAmountMax) return { hash, prices: null }
     if (byte < 0x80) {
       prices.push(value)
@@ -83,7 +96,9 @@ function appendVarint(bytes: number[], value: number): void {
   bytes.push(rest)
 }
 
-/** Returns the lines with the displayed prices, sorted by id, or null if the number of prices does not match. */
+/**
+ * Returns the lines with the displayed prices, sorted by id, or null if the number of prices does not match.
+ */
 export function atShownPrices<Line extends HashedLine>(
   lines: readonly Line[],
   prices: readonly number[] | null,
@@ -92,13 +107,18 @@ export function atShownPrices<Line extends HashedLine>(
   return sortByVariant(lines).map((line, index) => ({ ...line, unitPrice: prices[index] ?? line.unitPrice }))
 }
 
-/** Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered. */
+/**
+ * Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered.
+ */
 export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number {
   const sum = lines.reduce((total, { quantity, unitPrice }) => total + quantity * unitPrice, 0)
   return Math.min(sum, Number.MAX_SAFE_INTEGER)
 }
 
-/** Sorts lines as people see them: by SKU, with those that have none last. Lines with the same SKU keep their order. */
+/**
+ * Sorts lines as people see them: by SKU, with those that have none last. Lines with the same SKU keep their
+ * order.
+ */
 export function sortBySku<Line extends { readonly sku: Sku | null }>(lines: readonly Line[]): Line[] {
   const getKey = ({ sku }: Line): string => sku ?? '\uffff'
   return lines.toSorted((one, other) =>

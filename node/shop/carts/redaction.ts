@@ -8,7 +8,9 @@ import type { CartStore } from './store.ts'
 import { hasPersonalData, type StoredCart } from './stored-cart.ts'
 
 const intervalMs = 2_000
-/** Maximum carts queued for removal of contact data. Further carts are queued at their next change or scan. */
+/**
+ * Maximum carts queued for removal of contact data. Further carts are queued at their next change or scan.
+ */
 const waitingMax = 10_000
 
 function needsRedaction(document: CartDocument): boolean {
@@ -19,8 +21,9 @@ function needsRedaction(document: CartDocument): boolean {
 }
 
 /**
- * Removes the contact data and the line metadata of completed orders from carts, by compacting the carts. Deleting an erased person's own cart is
- * not enough, because that person may be the contact of an order in someone else's cart.
+ * Removes the contact data and the line metadata of completed orders from carts, by compacting the carts.
+ * Deleting an erased person's own cart is not enough, because that person may be the contact of an order in
+ * someone else's cart.
  */
 export class CartRedactor {
   readonly #context: CartContext

@@ -1,4 +1,7 @@
-/** Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server decides. */
+/**
+ * Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server
+ * decides.
+ */
 
 import type { CartDocument } from '../../../crdt/cart.ts'
 import { toLineId, type LineKey } from '../../../crdt/lines.ts'
@@ -14,7 +17,10 @@ const candidatesMax = 50
 
 type Scope = { readonly variants: VariantTable; readonly document: CartDocument }
 
-/** Returns the only candidate, or undefined if there is none. @throws `conflict` if there are several */
+/**
+ * Returns the only candidate, or undefined if there is none.
+ * @throws `conflict` if there are several
+ */
 function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): VariantId | undefined {
   if (candidates.length <= 1) return candidates[0]
   const message = `several variants have the SKU ${sku}; name one of them by its id`
@@ -26,7 +32,10 @@ function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
   return [...new Set(ids)].filter((id) => variants.getLabel(id).sku === sku)
 }
 
-/** Returns the variant for sale with this SKU, or else any with it. @throws `conflict`, `not-found` */
+/**
+ * Returns the variant for sale with this SKU, or else any with it.
+ * @throws `conflict`, `not-found`
+ */
 function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
   const found = variants.findBySku(sku, candidatesMax)
   const forSale = found.filter(({ status }) => status === 'active').map(({ id }) => id)
@@ -41,20 +50,23 @@ function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   const [asId, sku] = [item as VariantId, item as Sku]
   if (document.contents().lines.some(({ variant }) => variant === asId)) return asId
   const lines = findLines(scope, sku)
-  // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the dead line.
+  // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the
+  // dead line.
   const preferred = lines.filter((id) => (variants.get(id)?.status === 'active') !== isRemoval)
   const line = requireUnambiguous(sku, preferred.length > 0 ? preferred : lines)
   if (line !== undefined) return line
   if (variants.get(asId) !== null) return asId
   if (!isRemoval) return findInCatalog(scope, sku)
-  // The cart shows no such line, but a pending order may have reserved one. A removal never fails for lack of a line.
+  // The cart shows no such line, but a pending order may have reserved one. A removal never fails for lack of
+  // a line.
   const [only, other] = variants.findBySku(sku, 2)
   return only !== undefined && other === undefined ? only.id : asId
 }
 
 /**
- * Returns the line that an item names. A variant stands for its line without metadata, so that a repeated request can't reach
- * another line. @throws `conflict` with their ids in `lines` if it has only other lines
+ * Returns the line that an item names. A variant stands for its line without metadata, so that a repeated
+ * request can't reach another line.
+ * @throws `conflict` with their ids in `lines` if it has only other lines
  */
 function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
   const { lines } = scope.document.contents()
@@ -74,8 +86,8 @@ function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
 }
 
 /**
- * Returns the edit for a change. `toKey` hashes an edit with the request's idempotency key, if it has one. A retry gets the
- * edit of its first attempt, even if the SKU has since been changed, deleted or repeated.
+ * Returns the edit for a change. `toKey` hashes an edit with the request's idempotency key, if it has one. A
+ * retry gets the edit of its first attempt, even if the SKU has since been changed, deleted or repeated.
  * @throws `conflict` with the candidates in `variants` if the SKU is ambiguous, `not-found`
  */
 export function resolveChange(
@@ -92,7 +104,8 @@ export function resolveChange(
   const toEdit = (variant: VariantId): CartEdit =>
     toLineEdit({ variant, metadata: change.kind === 'add' ? change.metadata : undefined })
   const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
-  // An edit's hash covers only the id of its line, so this also matches a retry that names a line which is gone.
+  // An edit's hash covers only the id of its line, so this also matches a retry that names a line which is
+  // gone.
   const literal = toEdit(name as VariantId)
   if (checkKey(literal) !== 'unused') {
     const edits = listEarlierMeanings(scope, name as Sku).map(toEdit)

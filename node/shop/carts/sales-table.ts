@@ -5,7 +5,10 @@ import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 /** An order with the tags of cart entries that it bought. */
 export type Sale = { readonly order: OrderId; readonly tags: Tag[] }
 
-/** Table `cart_sales`: the sold entries of the carts that a non-voter stores. Its rows are deleted with their cart. */
+/**
+ * Table `cart_sales`: the sold entries of the carts that a non-voter stores. Its rows are deleted with their
+ * cart.
+ */
 export class SalesTable {
   readonly #connection: Connection
   readonly #meta: Meta

@@ -1,6 +1,7 @@
 /**
- * An order writes no cart, so a stored cart may contain entries that were sold. Whoever reads the cart looks them up and
- * marks them in the loaded document. The marks are stored and replicated with the cart's next edit, if there is one.
+ * An order writes no cart, so a stored cart may contain entries that were sold. Whoever reads the cart looks
+ * them up and marks them in the loaded document. The marks are stored and replicated with the cart's next
+ * edit, if there is one.
  */
 
 import { z } from 'zod'
@@ -18,28 +19,39 @@ import type { Sale } from './sales-table.ts'
 import type { CartStore } from './store.ts'
 
 /**
- * Longest wait for the voters to report which cart entries are sold. It allows for a quick election, but is bounded because
- * carts must work without a primary.
+ * Longest wait for the voters to report which cart entries are sold. It allows for a quick election, but is
+ * bounded because carts must work without a primary.
  */
 const timeoutMaxMs = 500
-/** Most sales per cart that are kept in memory. A cart normally needs one, because each edit stores the earlier ones. */
+/**
+ * Most sales per cart that are kept in memory. A cart normally needs one, because each edit stores the
+ * earlier ones.
+ */
 const recentSalesMax = 10
 
-/** Finds the orders that bought any of the cart entries with these ids (`tags`). The orders module handles it. */
+/**
+ * Finds the orders that bought any of the cart entries with these ids (`tags`). The orders module handles it.
+ */
 export const salesQuery = query('sold-entries', {
   level: 1,
   request: z.object({ tags: z.array(tagSchema) }),
   response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
 })
 
-/** Groups the sold ones among these entries by order. `soldTo` returns the order that bought an entry, or null. */
+/**
+ * Groups the sold ones among these entries by order. `soldTo` returns the order that bought an entry, or
+ * null.
+ */
 export function findSales(tags: readonly Tag[], soldTo: (tag: Tag) => OrderId | null): Sale[] {
   return [...Map.groupBy(tags, soldTo)].flatMap(([order, sold]) =>
     order === null ? [] : [{ order, tags: sold }],
   )
 }
 
-/** Knows which cart entries are sold: a voter from the state machine, and a non-voter from its own table in `local.db`. */
+/**
+ * Knows which cart entries are sold: a voter from the state machine, and a non-voter from its own table in
+ * `local.db`.
+ */
 export class SoldEntries {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -48,9 +60,15 @@ export class SoldEntries {
   /** Per loaded document, the entries that were found unsold. Any sale or applied log entry resets it. */
   #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
   #invalidations = 0
-  /** Emitted when this node may lack sales, so that it must ask the voters again before it calls a cart complete. */
+  /**
+   * Emitted when this node may lack sales, so that it must ask the voters again before it calls a cart
+   * complete.
+   */
   readonly invalidated = new Emitter()
-  /** Returns the order that bought an entry, as far as this node has applied the log. The orders module sets it. */
+  /**
+   * Returns the order that bought an entry, as far as this node has applied the log. The orders module sets
+   * it.
+   */
   findApplied: (tag: Tag) => OrderId | null = () => null
 
   constructor(context: CartContext, store: CartStore) {
@@ -96,7 +114,10 @@ export class SoldEntries {
     }
   }
 
-  /** Records sales of entries in the user's cart, if this node stores it. A non-voter writes them in the next group commit. */
+  /**
+   * Records sales of entries in the user's cart, if this node stores it. A non-voter writes them in the next
+   * group commit.
+   */
   record(user: UserId, sales: readonly Sale[]): void {
     if (sales.length === 0) return
     // The entries may also be in another user's cart, because a login copies them.
@@ -116,8 +137,9 @@ export class SoldEntries {
   }
 
   /**
-   * Records the sales of the visible entries of the user's cart, by a linearizable read. Returns false if no quorum responds
-   * within `leftMs` (at most 500 ms), or if the cart gets other entries or `invalidate` is called meanwhile.
+   * Records the sales of the visible entries of the user's cart, by a linearizable read. Returns false if no
+   * quorum responds within `leftMs` (at most 500 ms), or if the cart gets other entries or `invalidate` is
+   * called meanwhile.
    */
   async fetch(user: UserId, readTags: () => readonly Tag[], leftMs: number): Promise<boolean> {
     const { clock, log, logger } = this.#context

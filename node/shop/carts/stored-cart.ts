@@ -6,13 +6,13 @@ import type { LruMap } from '../../util/lru.ts'
 import type { CartHead } from './carts-table.ts'
 
 /**
- * How many recent content hashes a cart remembers. A compacted document lists them, so that a replica with one of these
- * hashes can adopt it without merging.
+ * How many recent content hashes a cart remembers. A compacted document lists them, so that a replica with
+ * one of these hashes can adopt it without merging.
  */
 const recentHashesMax = 8
 /**
- * Maximum total size of the deltas appended to a stored cart (about forty) before the whole cart is rewritten. Bounded,
- * because loading the cart replays every delta.
+ * Maximum total size of the deltas appended to a stored cart (about forty) before the whole cart is
+ * rewritten. Bounded, because loading the cart replays every delta.
  */
 const editsSizeBytesMax = 4_096
 
@@ -21,7 +21,10 @@ export function hasPersonalData(intent: OrderIntent): boolean {
   return intent.lineMetadata !== undefined || orderDetailFields.some((field) => intent[field] !== undefined)
 }
 
-/** Returns whether a cart is to be merged into an account's, has a pending order, or has personal data to remove after one. */
+/**
+ * Returns whether a cart is to be merged into an account's, has a pending order, or has personal data to
+ * remove after one.
+ */
 export function needsMoreWork(document: CartDocument): boolean {
   return (
     document.forwardedTo !== null ||
@@ -72,7 +75,10 @@ export class StoredCart {
     this.#sources.documents.set(this, document)
   }
 
-  /** This node's writer id for the cart. Reused while the cart is cached, because each id enlarges the version vector. */
+  /**
+   * This node's writer id for the cart. Reused while the cart is cached, because each id enlarges the version
+   * vector.
+   */
   get writer(): string {
     this.#writer ??= this.#sources.writer(this.user)
     return this.#writer
@@ -92,8 +98,8 @@ export class StoredCart {
   }
 
   /**
-   * Resets the metadata after corruption. Also renews the CRDT writer id, so that new entries don't reuse the ids of lost
-   * ones.
+   * Resets the metadata after corruption. Also renews the CRDT writer id, so that new entries don't reuse the
+   * ids of lost ones.
    */
   resetTo(hash: string, sequence: number): void {
     this.hash = hash

@@ -10,7 +10,9 @@ import { cartUpdateRpc } from './messages.ts'
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000
 const renewIntervalMs = 10_000
-/** How long a subscription lasts unless renewed. Over two renewal intervals, so it survives one lost renewal. */
+/**
+ * How long a subscription lasts unless renewed. Over two renewal intervals, so it survives one lost renewal.
+ */
 const subscriptionTtlMs = 25_000
 /** Maximum carts for which this home server accepts subscriptions from other nodes. */
 const subscribedCartsMax = 20_000
@@ -74,7 +76,8 @@ export class CartSubscriptions {
     const { clock, failureDetector, homes } = this.#context
     const nowMs = clock.monotonicMs()
     const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
-      // Skip a subscription whose renewal is still in flight: a request to a failed home server can outlast a poll.
+      // Skip a subscription whose renewal is still in flight: a request to a failed home server can outlast a
+      // poll.
       if (isRenewing) return false
       const isSame = home === homes.knownHome(user) && home !== null && failureDetector.alive(home)
       return !isSame || renewAtMs <= nowMs

@@ -6,10 +6,15 @@ import { inPages } from './scans.ts'
 import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
-/** After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it. */
+/**
+ * After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it.
+ */
 const pendingIntervals = 2
 
-/** Finds the carts that need more work: those with a pending order, its contact or metadata, and guests' carts without a merge mark. */
+/**
+ * Finds the carts that need more work: those with a pending order, its contact or metadata, and guests' carts
+ * without a merge mark.
+ */
 export class UnfinishedCarts {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -53,7 +58,10 @@ export class UnfinishedCarts {
     if (homes.isResponsibleFor(user)) this.found.emit(cart)
   }
 
-  /** The first scan finds all pending orders. Later ones load only the carts that this node is responsible for. */
+  /**
+   * The first scan finds all pending orders. Later ones load only the carts that this node is responsible
+   * for.
+   */
   async #scan(): Promise<void> {
     const { clock, homes, stores } = this.#context
     for await (const users of inPages(clock, stores.local.carts.unfinished())) {

@@ -5,7 +5,8 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
 /**
- * What to do with a broadcast or pulled version. Raft terms are irrelevant, because a committed version is immutable.
+ * What to do with a broadcast or pulled version. Raft terms are irrelevant, because a committed version is
+ * immutable.
  * - `apply`: it is the next version, and this node does not apply the log.
  * - `agrees`: it is the current version, with the same digest.
  * - `stale`: it is older than the current version.
@@ -14,7 +15,10 @@ import type { CatalogRows } from './rows.ts'
  */
 export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
 
-/** Compares a received version with the local catalog and returns the action to take. `feed` is how this node gets versions. */
+/**
+ * Compares a received version with the local catalog and returns the action to take. `feed` is how this node
+ * gets versions.
+ */
 export function classifyVersion(input: {
   readonly own: CatalogState
   readonly feed: 'log' | 'broadcast'
@@ -35,7 +39,8 @@ export class CatalogDivergenceError extends Error {
 
 /**
  * Applies the next catalog version. Must run in a transaction.
- * @throws CatalogDivergenceError, which rolls the transaction back, if the version or a digest does not match.
+ * @throws CatalogDivergenceError, which rolls the transaction back, if the version or a digest does not
+ * match.
  */
 export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord): void {
   const own = tables.versions.current()

@@ -23,7 +23,10 @@ import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
 import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
 
-/** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
+/**
+ * Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large
+ * version.
+ */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
 
 /** The most handles that one command changes. Their redirects must fit one page of a change stream. */
@@ -37,7 +40,10 @@ type CatalogChange = {
   readonly copiesImages?: true | undefined
   /** New image copies, by the product that uses them. */
   readonly imageCopies?: ReadonlyMap<Handle, readonly ImageCopy[]>
-  /** Called for each accepted upsert, with the ids of the variants that it names. Its result is added to the outcome. */
+  /**
+   * Called for each accepted upsert, with the ids of the variants that it names. Its result is added to the
+   * outcome.
+   */
   readonly onAccepted?: (position: number, variants: readonly VariantId[]) => Partial<ProductOutcome>
 }
 
@@ -121,7 +127,10 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
   return { handle, outcome: 'deleted' }
 }
 
-/** Deletes a product under its previous handle. Returns false, and does nothing, if the version has no room for the new one. */
+/**
+ * Deletes a product under its previous handle. Returns false, and does nothing, if the version has no room
+ * for the new one.
+ */
 function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
   const { handle } = before.product
   const sizeBytes = batch.sizeBytes + handle.length + Buffer.byteLength(after.text)
@@ -131,7 +140,9 @@ function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
   return true
 }
 
-/** Returns an unused variant id, and adds it to `created`. Only an id that a client chose can be in the way. */
+/**
+ * Returns an unused variant id, and adds it to `created`. Only an id that a client chose can be in the way.
+ */
 function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   for (;;) {
     batch.idsCount += 1
@@ -234,7 +245,10 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   return change.op === 'delete' ? remove(batch, handle, before) : put(batch, change, before ?? current)
 }
 
-/** Tells other modules what the batch has done. It runs after all changes, because a variant may move between products. */
+/**
+ * Tells other modules what the batch has done. It runs after all changes, because a variant may move between
+ * products.
+ */
 function notify(
   { tables, touched, accepted, body }: Batch,
   outcomes: readonly ProductOutcome[],
@@ -261,8 +275,8 @@ function buildHistory(batch: Batch): CatalogHistoryEntry[] {
 }
 
 /**
- * Applies product changes in order, as one new catalog version (none if nothing changed). A rejected change does not affect
- * the others. Fails with `conflict` before the cluster is bootstrapped.
+ * Applies product changes in order, as one new catalog version (none if nothing changed). A rejected change
+ * does not affect the others. Fails with `conflict` before the cluster is bootstrapped.
  */
 export function applyCatalogChange(
   tables: CatalogRows,

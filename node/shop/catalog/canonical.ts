@@ -56,8 +56,9 @@ function encodeVariant(
 }
 
 /**
- * Returns the canonical form of a product, whose JSON every node stores and hashes. Its keys have a fixed order. It omits
- * SEO texts and variant attributes that have their defaults, which keeps rows and broadcasts small.
+ * Returns the canonical form of a product, whose JSON every node stores and hashes. Its keys have a fixed
+ * order. It omits SEO texts and variant attributes that have their defaults, which keeps rows and broadcasts
+ * small.
  */
 export function encodeProduct(
   product: Product,
@@ -115,7 +116,10 @@ function decodeVariant(stored: StoredVariant): Variant {
   return variant
 }
 
-/** Returns a stored product with the fields that `encodeProduct` omits, and without its image copies and price histories. */
+/**
+ * Returns a stored product with the fields that `encodeProduct` omits, and without its image copies and price
+ * histories.
+ */
 export function decodeProduct(stored: StoredProduct): Product {
   const {
     seoTitle = '',
@@ -139,7 +143,10 @@ export function expandProductJson(text: string): string {
   return JSON.stringify(parseProduct(text))
 }
 
-/** Returns true if two canonical JSON texts are equal apart from `catalogVersion` and `updatedAt`, the last two keys. */
+/**
+ * Returns true if two canonical JSON texts are equal apart from `catalogVersion` and `updatedAt`, the last
+ * two keys.
+ */
 export function haveSameContent(a: string, b: string): boolean {
   const stripStamps = (text: string): string => text.slice(0, text.lastIndexOf(',"catalogVersion":'))
   return stripStamps(a) === stripStamps(b)

@@ -28,9 +28,15 @@ import type { CatalogRows } from './rows.ts'
 const behindWaitMs = 1_500
 /** Maximum requests that may wait for a catalog version at once, because each holds a connection. */
 const behindWaitersMax = 1_000
-/** A request for a catalog version more than this far beyond the highest known one is rejected as not from this cluster. */
+/**
+ * A request for a catalog version more than this far beyond the highest known one is rejected as not from
+ * this cluster.
+ */
 const versionsAheadMax = 10_000
-/** Timeout for committing a catalog change. Long, because an import batch writes hundreds of rows on every voter. */
+/**
+ * Timeout for committing a catalog change. Long, because an import batch writes hundreds of rows on every
+ * voter.
+ */
 export const changeTimeoutMs = 15_000
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
@@ -96,8 +102,8 @@ export class CatalogService {
   }
 
   /**
-   * Returns the product as written by `version`. Returns null if that version deleted the product, did not change
-   * it, or is not retained on this node.
+   * Returns the product as written by `version`. Returns null if that version deleted the product, did not
+   * change it, or is not retained on this node.
    */
   productAt(handle: Handle, version: number): Product | null {
     const record = this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1)?.[0]
@@ -138,7 +144,10 @@ export class CatalogService {
     return this.#waitUntilApplied(version, behindWaitMs)
   }
 
-  /** Waits until this node has the newest committed version. @throws SoukError `no-primary`, `behind` */
+  /**
+   * Waits until this node has the newest committed version.
+   * @throws SoukError `no-primary`, `behind`
+   */
   async catchUp(): Promise<void> {
     const { items } = await this.#options.log.query(
       historyQuery,
@@ -163,9 +172,9 @@ export class CatalogService {
   }
 
   /**
-   * Commits the changes as one catalog version, then waits briefly for the local replica to apply it (or `ownVersion`, if
-   * given). A retry with the same `id` returns the original result. `copiesImages` requests copies of the products' remote
-   * images.
+   * Commits the changes as one catalog version, then waits briefly for the local replica to apply it (or
+   * `ownVersion`, if given). A retry with the same `id` returns the original result. `copiesImages` requests
+   * copies of the products' remote images.
    */
   async change(
     changes: readonly ProductChange[],
@@ -199,7 +208,10 @@ export class CatalogService {
     return { ...(result.value as CatalogChangeResult), history: created?.history ?? [] }
   }
 
-  /** Returns a page of the change history from a voter, newest first. @throws SoukError `no-primary`, `invalid-request` */
+  /**
+   * Returns a page of the change history from a voter, newest first.
+   * @throws SoukError `no-primary`, `invalid-request`
+   */
   async history(request: CatalogHistoryQuery): Promise<CatalogHistoryPage> {
     const { log } = this.#options
     try {

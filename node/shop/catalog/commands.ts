@@ -11,7 +11,9 @@ import {
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries. */
+/**
+ * A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries.
+ */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]
 
 function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {

@@ -4,7 +4,10 @@ import type { Handle } from '../../util/ids.ts'
 /** The products of one import batch whose remote images are to be copied. `atMs` is cluster time. */
 export type CopyRequest = { readonly id: number; readonly atMs: number; readonly handles: readonly Handle[] }
 
-/** The `image_copy_requests` table, a queue that the remote images module drains. A batch adds only one row to it. */
+/**
+ * The `image_copy_requests` table, a queue that the remote images module drains. A batch adds only one row to
+ * it.
+ */
 export class CopyRequestTable {
   readonly #connection: Connection
 

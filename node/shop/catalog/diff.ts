@@ -27,7 +27,10 @@ function formatValue(value: Money | Measurement | string | number | boolean | nu
   )
 }
 
-/** Yields a change for each key, with a field such as `metadata[erp_id]`. No key has brackets, so that is unambiguous. */
+/**
+ * Yields a change for each key, with a field such as `metadata[erp_id]`. No key has brackets, so that is
+ * unambiguous.
+ */
 function* metadataChanges(
   prefix: string,
   before: Metadata = {},
@@ -54,7 +57,10 @@ function formatVariant({ title, options, price }: Variant): string {
   return JSON.stringify({ title, options: JSON.stringify(options), price: formatValue(price) })
 }
 
-/** Returns the name of each variant id in a field path: the SKU if no other variant has it, or else a description. */
+/**
+ * Returns the name of each variant id in a field path: the SKU if no other variant has it, or else a
+ * description.
+ */
 function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId) => string {
   const bySku = Map.groupBy(variants.values(), ({ sku }) => sku)
   return (id) => {

@@ -24,8 +24,9 @@ class Scan {
 }
 
 /**
- * Computes the digest of the stored products in slices, while they change. A row that is written behind the scan is taken
- * out of the digest and read again later, which is right whether the write commits or rolls back.
+ * Computes the digest of the stored products in slices, while they change. A row that is written behind the
+ * scan is taken out of the digest and read again later, which is right whether the write commits or rolls
+ * back.
  */
 export class CatalogHasher {
   readonly #clock: Clock

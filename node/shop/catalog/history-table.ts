@@ -16,7 +16,10 @@ const cursorList = 'catalog-history'
 
 type Row = { id: number; json: string }
 
-/** The `catalog_history` table: every product change with its time and author. Only the state machine writes it. */
+/**
+ * The `catalog_history` table: every product change with its time and author. Only the state machine writes
+ * it.
+ */
 export class HistoryTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof productEventTypes>
@@ -46,7 +49,10 @@ export class HistoryTable {
       this.#connection.all<Row>(sql, newest ?? 0).map(({ json }) => JSON.parse(json) as CatalogHistoryEntry)
   }
 
-  /** Returns a page of entries, newest first. @throws SoukError `invalid-request` for a cursor from another list. */
+  /**
+   * Returns a page of entries, newest first.
+   * @throws SoukError `invalid-request` for a cursor from another list.
+   */
   page({ handle, limit, cursor }: CatalogHistoryQuery): CatalogHistoryPage {
     const before =
       cursor === undefined ? Number.MAX_SAFE_INTEGER : decodeCursor(cursorList, 'number', cursor).key

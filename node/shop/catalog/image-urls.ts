@@ -1,6 +1,6 @@
 /**
- * Finds and replaces the URLs of a product's remote images. The state machine runs this code, so it uses neither `URL` nor
- * an HTML library, whose results may change with their versions.
+ * Finds and replaces the URLs of a product's remote images. The state machine runs this code, so it uses
+ * neither `URL` nor an HTML library, whose results may change with their versions.
  */
 
 import { hash } from 'node:crypto'
@@ -61,7 +61,10 @@ function* findImageTags(html: string): Generator<Attribute[]> {
   }
 }
 
-/** Returns the URL that an `<img>` shows, or an empty string. A lazy-loading script puts a placeholder into `src`. */
+/**
+ * Returns the URL that an `<img>` shows, or an empty string. A lazy-loading script puts a placeholder into
+ * `src`.
+ */
 function getShownUrl(attributes: readonly Attribute[]): string {
   const urls = sourceNames.map((wanted) => {
     const value = decodeEntities(attributes.find(({ name }) => name === wanted)?.value ?? '').trim()
@@ -70,7 +73,9 @@ function getShownUrl(attributes: readonly Attribute[]): string {
   return urls.find((url) => /^(https?:\/\/|\/\/|\/pictures\/)/i.test(url)) ?? ''
 }
 
-/** Yields the `src` of every image of a product: its own, those of its variants, and those in its description. */
+/**
+ * Yields the `src` of every image of a product: its own, those of its variants, and those in its description.
+ */
 function* listSources({ images, variants, description }: ProductFields): Generator<string> {
   for (const { src } of images) yield src
   for (const { image } of variants) if (image !== null) yield image
@@ -99,7 +104,9 @@ export function hashImageUrl(url: string): string {
   return hash('sha256', url, 'base64url').slice(0, 16)
 }
 
-/** Leaves a copied image only its new `src`. Returns the description unchanged if it would become too long. */
+/**
+ * Leaves a copied image only its new `src`. Returns the description unchanged if it would become too long.
+ */
 function replaceInDescription(description: string, findCopy: (src: string) => string | undefined): string {
   let [replaced, position] = ['', 0]
   for (const attributes of findImageTags(description)) {
@@ -122,8 +129,8 @@ function createLookup(copies: ReadonlyMap<string, string>): (src: string) => str
 }
 
 /**
- * Replaces each remote image that has a copy: one that the product has `remembered`, or a new one. Returns the new fields,
- * and the copies that they use, oldest first.
+ * Replaces each remote image that has a copy: one that the product has `remembered`, or a new one. Returns
+ * the new fields, and the copies that they use, oldest first.
  */
 export function applyImageCopies(
   before: ProductFields,

@@ -11,7 +11,10 @@ type FindImports = (id: string | null) => readonly object[]
 type Importer = { readonly by: string; readonly role: string }
 type ImportPreviewed = (id: string, importer: Importer) => Promise<string | null>
 
-/** Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all members. */
+/**
+ * Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all
+ * members.
+ */
 export class ImportFinder {
   readonly #context: Core
   #findOwn: FindImports = () => []
@@ -32,7 +35,8 @@ export class ImportFinder {
   }
 
   /**
-   * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has the file.
+   * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has
+   * the file.
    * @throws SoukError `outcome-unknown` if a node does not respond.
    */
   async importPreviewed(id: string, importer: Importer): Promise<string | null> {

@@ -18,7 +18,10 @@ type MergedVariants = {
   readonly others: readonly Variant[]
 }
 
-/** A product's new fields, its variants in the order in which the change named them, and the number of earlier ones that it did not name. */
+/**
+ * A product's new fields, its variants in the order in which the change named them, and the number of earlier
+ * ones that it did not name.
+ */
 export type Merged = {
   readonly fields: ProductFields
   readonly named: readonly Variant[]
@@ -30,7 +33,9 @@ export function keepsOtherVariants(change: ProductChange): boolean {
   return change.op === 'merge' && change.keepsOtherVariants === true
 }
 
-/** Returns `existing`, followed by the other option names and values of the variants, in order of first use. */
+/**
+ * Returns `existing`, followed by the other option names and values of the variants, in order of first use.
+ */
 export function deriveOptions(variants: readonly VariantPatch[], existing: Readonly<Options> = []): Options {
   const values = new Map(existing.map((option) => [option.name, new Set(option.values)]))
   for (const { options = {} } of variants)
@@ -54,7 +59,9 @@ function describeOptions(names: string): MessageValue {
   return names === '' ? nested('no options') : withValues('the options {names}', { names })
 }
 
-/** Rejects a patch that would leave variants with different options, between which shoppers could not choose. */
+/**
+ * Rejects a patch that would leave variants with different options, between which shoppers could not choose.
+ */
 function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
   if (patch.options === undefined && match !== undefined) return null
   const name = findVariantName(patch) ?? nested('without a name')
@@ -153,8 +160,9 @@ function mergeVariants(
 }
 
 /**
- * Applies a change to a product's fields. If `options` is omitted, the existing options are extended to cover the variants,
- * and lose their unused values if variants are deleted. `createId` returns an unused variant id.
+ * Applies a change to a product's fields. If `options` is omitted, the existing options are extended to cover
+ * the variants, and lose their unused values if variants are deleted. `createId` returns an unused variant
+ * id.
  */
 export function mergeFields(
   change: Upsert,

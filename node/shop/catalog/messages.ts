@@ -10,7 +10,10 @@ export const versionsPerPullMax = 1_000
 /** Requests a voter's catalog digest at a version. */
 export const catalogDigestRpc = rpc('catalog-digest', {
   request: z.object({ version: index }),
-  /** `digest` is null if the voter lacks the version. `isSound`: a recent check found the voter's catalog intact. */
+  /**
+   * `digest` is null if the voter lacks the version. `isSound`: a recent check found the voter's catalog
+   * intact.
+   */
   response: z.object({ digest: digestSchema.nullable(), isSound: z.boolean() }),
 })
 

@@ -29,7 +29,8 @@ export const catalogModule = defineModule({
   topics: [catalogTopic],
   commands: [writeCatalog],
   tables: {
-    // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog digest.
+    // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog
+    // digest.
     products: { scope: 'every-node', catalog: 'source', scrub: false },
     variants: { scope: 'every-node', catalog: 'derived' },
     // No command reads these labels, so a damaged one is no reason to halt a node.

@@ -1,4 +1,7 @@
-/** Maximum length of a title's sort key, which bounds the index size. Titles with equal keys are sorted by handle. */
+/**
+ * Maximum length of a title's sort key, which bounds the index size. Titles with equal keys are sorted by
+ * handle.
+ */
 const titleKeyLengthMax = 80
 const marks = /\p{M}/gu
 

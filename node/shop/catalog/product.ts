@@ -13,13 +13,18 @@ import {
   singleVariantTitle,
 } from './variant.ts'
 
-/** Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes. */
+/**
+ * Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes.
+ */
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
 /** Maximum length of a product's description. */
 export const descriptionLengthMax = 100_000
-/** Maximum JSON size of the metadata of a product and its variants together: 256 bytes for each of 2,048 variants. */
+/**
+ * Maximum JSON size of the metadata of a product and its variants together: 256 bytes for each of 2,048
+ * variants.
+ */
 export const productMetadataSizeBytesMax = 512 * 1024
 /** Maximum image copies that one product remembers. It exceeds the images that fit in a product. */
 export const imageCopiesMax = 5_000
@@ -42,7 +47,9 @@ export const productFieldsSchema = z.object({
     .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(variantsMax) }))
     .max(10),
   variants: z.array(variantSchema).min(1).max(variantsMax),
-  /** The page's title and description for search engines. If one is empty, pages derive it from the product. */
+  /**
+   * The page's title and description for search engines. If one is empty, pages derive it from the product.
+   */
   seoTitle: text().max(500),
   seoDescription: text().max(2_000),
   /** Private to staff. */
@@ -70,7 +77,9 @@ const storedVariantSchema = variantSchema
   .extend({ priceHistory: priceHistorySchema.optional() })
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
-  /** Every change is translated by these, so that importing a file again does not bring its remote URLs back. */
+  /**
+   * Every change is translated by these, so that importing a file again does not bring its remote URLs back.
+   */
   imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
   handle: handleSchema,
   catalogVersion: z.int().min(1),
@@ -87,7 +96,10 @@ const productPatchSchema = productFieldsSchema
 /** A partial update of a product. */
 export type ProductPatch = z.infer<typeof productPatchSchema>
 
-/** A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not exist). */
+/**
+ * A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not
+ * exist).
+ */
 const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 
 /** Schema of an upsert or deletion of one product. */
@@ -99,7 +111,9 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     fields: productPatchSchema,
     /** If a product has this handle, it gets `handle` instead. `ifMatch` is then about that product. */
     previousHandle: handleSchema.optional(),
-    /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
+    /**
+     * If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted.
+     */
     keepsOtherVariants: z.literal(true).optional(),
     /** If set, a new product was sold at its compare-at prices in another shop. */
     trustsCompareAtPrices: z.literal(true).optional(),
@@ -141,7 +155,9 @@ export type ProductOutcome = {
   /** How many variants got other stock from an import. Absent if 0. */
   stockUpdated?: number
 }
-/** The result of `catalog.write`: the resulting catalog version, and one outcome per change in request order. */
+/**
+ * The result of `catalog.write`: the resulting catalog version, and one outcome per change in request order.
+ */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
 /** A history entry: one change to one product. */
@@ -158,7 +174,10 @@ export const catalogHistoryEntrySchema = z.object({
 /** A history entry: one change to one product. */
 export type CatalogHistoryEntry = z.infer<typeof catalogHistoryEntrySchema>
 
-/** A committed catalog version, as broadcast and pulled. It carries whole products, so every replica gets the same rows. */
+/**
+ * A committed catalog version, as broadcast and pulled. It carries whole products, so every replica gets the
+ * same rows.
+ */
 export const catalogVersionSchema = z.object({
   version: z.int().min(1),
   previousDigest: digestSchema,
@@ -181,7 +200,10 @@ export const productDefaults = {
   seoDescription: '',
 } as const
 
-/** Returns the title of a cart or order line: the product title, followed by the variant title if that adds anything. */
+/**
+ * Returns the title of a cart or order line: the product title, followed by the variant title if that adds
+ * anything.
+ */
 export function fullTitle({ title, variantTitle }: { title: string; variantTitle: string }): string {
   const isSingle = ['', singleVariantTitle, title].includes(variantTitle)
   return isSingle ? title : `${title} – ${variantTitle}`

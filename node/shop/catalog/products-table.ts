@@ -11,14 +11,22 @@ import type { VariantTable } from './variants-table.ts'
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 10
 
-/** The SQL condition for a product with a variant that needs no shipping. No text can match, because JSON escapes its quotes. */
+/**
+ * The SQL condition for a product with a variant that needs no shipping. No text can match, because JSON
+ * escapes its quotes.
+ */
 export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
 
-/** The columns of a product's row that a change rewrites, and its handle. `title` is the column `title_key`. */
+/**
+ * The columns of a product's row that a change rewrites, and its handle. `title` is the column `title_key`.
+ */
 export type ProductRow = Pick<Product, 'category' | 'vendor' | 'status'> &
   Readonly<Record<'handle' | 'title' | 'tags' | 'json', string>> & { readonly price: number }
 
-/** Returns the `row_hash` of a product: 48 bits of a SHA-256. It covers the derived columns, which may be damaged alone. */
+/**
+ * Returns the `row_hash` of a product: 48 bits of a SHA-256. It covers the derived columns, which may be
+ * damaged alone.
+ */
 export function hashProductRow(row: ProductRow): number {
   const { handle, title, category, vendor, status, price, tags, json } = row
   const text = [handle, title, category, vendor, status, price, tags, json].join('\n')
@@ -123,7 +131,10 @@ export class ProductTable {
     this.#emitWritten(known.id)
   }
 
-  /** Returns the first products with a sale that ends by the instant `now`, up to the one that reaches a limit. */
+  /**
+   * Returns the first products with a sale that ends by the instant `now`, up to the one that reaches a
+   * limit.
+   */
   listDueSales(now: string, limits: Readonly<Record<'countMax' | 'sizeBytesMax', number>>): Handle[] {
     const sql = `SELECT handle, octet_length(json) AS sizeBytes FROM products WHERE sale_ends_at <= ?
       ORDER BY sale_ends_at LIMIT ?`
@@ -153,7 +164,10 @@ export class ProductTable {
     return this.#connection.all<{ handle: Handle }>(sql, after, limit).map(({ handle }) => handle)
   }
 
-  /** Iterates over the stored JSON of all products in handle order. Reads in pages, because an open cursor would block writes. */
+  /**
+   * Iterates over the stored JSON of all products in handle order. Reads in pages, because an open cursor
+   * would block writes.
+   */
   *texts(): Iterable<string> {
     for (let after = ''; ;) {
       const page = this.page(after, textsPageSize)

@@ -17,26 +17,37 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { CatalogScrubber } from './scrubber.ts'
 
-/** Maximum size of the catalog versions in one pull, unless it has only one. They are applied in one turn: about 200 products. */
+/**
+ * Maximum size of the catalog versions in one pull, unless it has only one. They are applied in one turn:
+ * about 200 products.
+ */
 const pullSizeBytesMax = 128 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
 /**
- * How long to wait before pulling a catalog version that a peer says it has. Its broadcast may still be in flight, which
- * makes the pull unnecessary.
+ * How long to wait before pulling a catalog version that a peer says it has. Its broadcast may still be in
+ * flight, which makes the pull unnecessary.
  */
 const announcedDelayMs = 60
 /**
- * How long a catalog version that a peer reported counts toward the highest known version. Peers repeat their reports every
- * one or two seconds.
+ * How long a catalog version that a peer reported counts toward the highest known version. Peers repeat their
+ * reports every one or two seconds.
  */
 const announcementTtlMs = 10_000
-/** How long the local catalog may lag before this node reports it as behind. Brief lags are normal under writes. */
+/**
+ * How long the local catalog may lag before this node reports it as behind. Brief lags are normal under
+ * writes.
+ */
 const behindAfterMs = 2_000
-/** Maximum digests of broadcast catalog versions that are kept for comparison until the log delivers those versions. */
+/**
+ * Maximum digests of broadcast catalog versions that are kept for comparison until the log delivers those
+ * versions.
+ */
 const pendingDigestsMax = 256
 
-/** Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull. */
+/**
+ * Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull.
+ */
 export class CatalogReplicator {
   readonly #options: Core<CatalogRows>
   readonly scrubber: CatalogScrubber
@@ -110,7 +121,10 @@ export class CatalogReplicator {
     this.changed.emit()
   }
 
-  /** Compares catalog versions from the log with the digests broadcast for them. On the primary, broadcasts them. */
+  /**
+   * Compares catalog versions from the log with the digests broadcast for them. On the primary, broadcasts
+   * them.
+   */
   #onApplied(batch: readonly AppliedEntry[]): void {
     let changed = false
     for (const { record } of collectEffects(batch, versionCreated)) {
@@ -120,7 +134,8 @@ export class CatalogReplicator {
       if (this.#options.raftDriver.raft.role === 'primary') {
         this.#options.metrics.add('catalog_broadcasts_total')
         this.#options.rpc.publish(catalogTopic, record)
-        // A newly connected member may miss the broadcast, so also announce the version number, which makes it pull.
+        // A newly connected member may miss the broadcast, so also announce the version number, which makes
+        // it pull.
         this.#options.announcer.announceSoon()
       }
     }
@@ -138,7 +153,10 @@ export class CatalogReplicator {
     this.#options.logger.error({ version, against }, 'catalog digest mismatch')
   }
 
-  /** Handles a broadcast catalog version. Returns `reject` only for removed senders, as gossipsub penalizes it. */
+  /**
+   * Handles a broadcast catalog version. Returns `reject` only for removed senders, as gossipsub penalizes
+   * it.
+   */
   #onBroadcast(record: CatalogVersionRecord, from: MemberId): GossipVerdict {
     const { members } = this.#options
     if (members.isRemoved(from)) return 'reject'
@@ -167,12 +185,15 @@ export class CatalogReplicator {
       this.#schedulePull(0)
       return 'ignore'
     }
-    // The log will deliver this version. Keep its digest to compare then, and let gossip forward the broadcast.
+    // The log will deliver this version. Keep its digest to compare then, and let gossip forward the
+    // broadcast.
     this.#pendingDigests.set(record.version, record.digest)
     return 'accept'
   }
 
-  /** Handles a version announced by a peer: pulls if this node is behind, and scrubs if the digests differ. */
+  /**
+   * Handles a version announced by a peer: pulls if this node is behind, and scrubs if the digests differ.
+   */
   observeVersion(version: CatalogVersion, digest?: string): void {
     this.#announcedVersion.observe(version)
     if (version === this.#state.version && digest !== undefined && digest !== this.#state.digest)
@@ -246,7 +267,8 @@ export class CatalogReplicator {
       if (clock.isStopped || primaryTracker.followsLog() || snapshots.holdsCatalog()) return
       if (response.tooOld) {
         await snapshots.pullCatalog(source)
-        // If the snapshot advanced the catalog, pull the later versions from the same peer, which has retained them.
+        // If the snapshot advanced the catalog, pull the later versions from the same peer, which has
+        // retained them.
         if (this.#state.version > afterVersion) continue
         return
       }

@@ -13,8 +13,8 @@ const batchLimits = { countMax: 100, sizeBytesMax: 256 * 1024 }
 const author = 'End of sale'
 
 /**
- * While this node is the primary, sends an empty change for each product whose sale is due. The state machine ends the sale from
- * the product as it then is, so a change that is late or repeated does no harm.
+ * While this node is the primary, sends an empty change for each product whose sale is due. The state machine
+ * ends the sale from the product as it then is, so a change that is late or repeated does no harm.
  */
 export function endDueSales(context: Core<CatalogRows>, catalog: CatalogService): void {
   const { clusterTime, log, shop } = context

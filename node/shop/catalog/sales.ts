@@ -1,4 +1,7 @@
-/** The state machine's rules for reduced prices: when a sale ends, and what the price was before it (Directive 98/6/EC, article 6a). */
+/**
+ * The state machine's rules for reduced prices: when a sale ends, and what the price was before it (Directive
+ * 98/6/EC, article 6a).
+ */
 
 import { formatInstant } from '../../core/log/outcome.ts'
 import { dayMs } from '../../util/durations.ts'
@@ -23,9 +26,9 @@ const sameReductionSeconds = dayMs / 1_000
 export type PriceHistories = ReadonlyMap<VariantId, PriceHistory>
 
 /**
- * Adds a price that was offered until `nowSeconds`. It keeps only the prices that are or can become the lowest of the period, so
- * the amounts ascend (a monotonic queue). Beyond `pastPricesMax`, the two nearest in time merge into the lower price, which
- * errs toward the shopper.
+ * Adds a price that was offered until `nowSeconds`. It keeps only the prices that are or can become the
+ * lowest of the period, so the amounts ascend (a monotonic queue). Beyond `pastPricesMax`, the two nearest in
+ * time merge into the lower price, which errs toward the shopper.
  */
 export function addPastPrice(history: PriceHistory, amount: number, nowSeconds: number): PriceHistory {
   const kept = history.filter(([past, until]) => past < amount && until >= nowSeconds - periodSeconds)
@@ -51,7 +54,10 @@ function settleSale(variant: Variant, before: Variant | undefined, nowMs: number
   )
 }
 
-/** Returns the prior price of a reduced variant. `history` includes the price of `before`, if this change has ended it. */
+/**
+ * Returns the prior price of a reduced variant. `history` includes the price of `before`, if this change has
+ * ended it.
+ */
 function findPriorAmount(
   { price }: Variant,
   before: Variant,
@@ -71,8 +77,9 @@ function findPriorAmount(
 type Earlier = { readonly product: ProductFields; readonly histories: PriceHistories }
 
 /**
- * Returns the variants of a changed product with their sales settled and their prior prices, and their price histories. Only the
- * prices of an active product count as offered. With `trustsCompareAtPrices`, a new product's are its prior prices.
+ * Returns the variants of a changed product with their sales settled and their prior prices, and their price
+ * histories. Only the prices of an active product count as offered. With `trustsCompareAtPrices`, a new
+ * product's are its prior prices.
  */
 export function applySaleRules(
   { variants, status }: ProductFields,

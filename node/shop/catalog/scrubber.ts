@@ -10,9 +10,14 @@ import { catalogDigestRpc } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** Minimum delay from startup to the first check of the catalog for corruption, so that the two don't compete. */
+/**
+ * Minimum delay from startup to the first check of the catalog for corruption, so that the two don't compete.
+ */
 const firstDelayMs = 1_000
-/** Interval between catalog scrubs. Long, because bit rot is rare and hashing 100,000 products takes 0.5 s of CPU. */
+/**
+ * Interval between catalog scrubs. Long, because bit rot is rare and hashing 100,000 products takes 0.5 s of
+ * CPU.
+ */
 const intervalMs = 10 * 60_000
 /** Minimum interval between scrubs triggered by a digest mismatch with a peer. */
 const suspicionPauseMs = 10_000
@@ -20,10 +25,14 @@ const suspicionPauseMs = 10_000
 const freshMs = 10_000
 /** Bounds of the exponential backoff between attempts to verify or repair a catalog that may be corrupt. */
 const retryBackoff = { minMs: 1_000, maxMs: 60_000 }
-/** If the catalog is corrupt again this soon after a repair, the node raises an alarm instead of repairing it. */
+/**
+ * If the catalog is corrupt again this soon after a repair, the node raises an alarm instead of repairing it.
+ */
 const repairMemoryMs = 30 * 60_000
 const requestTimeoutMs = 2_000
-/** How many other voters must agree on the catalog digest before a repair. A single voter could be corrupt. */
+/**
+ * How many other voters must agree on the catalog digest before a repair. A single voter could be corrupt.
+ */
 const agreeingVotersMin = 2
 
 type CatalogScrubberOptions = Core<CatalogRows> & {
@@ -34,8 +43,9 @@ type CatalogScrubberOptions = Core<CatalogRows> & {
 }
 
 /**
- * Periodically rehashes all products, and replaces them with a snapshot if they don't match the catalog digest. Two other
- * voters must first agree on the digest, so that a bug can't make every node discard its catalog.
+ * Periodically rehashes all products, and replaces them with a snapshot if they don't match the catalog
+ * digest. Two other voters must first agree on the digest, so that a bug can't make every node discard its
+ * catalog.
  */
 export class CatalogScrubber {
   readonly #options: CatalogScrubberOptions
@@ -85,7 +95,9 @@ export class CatalogScrubber {
     }
   }
 
-  /** Marks this non-voter's rows as corrupt, so that a snapshot replaces them even if their digest matches. */
+  /**
+   * Marks this non-voter's rows as corrupt, so that a snapshot replaces them even if their digest matches.
+   */
   markDamaged(reason: string): void {
     this.#isDamaged = true
     this.#problem ??= reason
@@ -133,7 +145,8 @@ export class CatalogScrubber {
     const { version, digest } = state()
     const isIntact = rows === digest && !this.#isDamaged
     this.#isIntact = isIntact
-    // An intact voter need not ask peers for their catalog digests: voters already compare digests through the log.
+    // An intact voter need not ask peers for their catalog digests: voters already compare digests through
+    // the log.
     if (isIntact && (primaryTracker.followsLog() || (!wasSuspected && this.#problem === null)))
       return this.#markHealthy()
     if (!isIntact && this.#problem === null) {
@@ -151,7 +164,8 @@ export class CatalogScrubber {
     if (isIntact && agreed === digest) return this.#markHealthy()
     if (!primaryTracker.followsLog() && isIntact)
       this.#problem = `catalog version ${version} differs from that of the voters`
-    // Don't repair a voter whose stored digest differs from the other voters': the state consistency check handles that.
+    // Don't repair a voter whose stored digest differs from the other voters': the state consistency check
+    // handles that.
     if (primaryTracker.followsLog() && agreed !== digest) return this.#retry()
     await this.#repair()
   }
@@ -202,7 +216,9 @@ export class CatalogScrubber {
     }
   }
 
-  /** Returns the digest at `version` on which enough freshly scrubbed voters agree, or null if there is none. */
+  /**
+   * Returns the digest at `version` on which enough freshly scrubbed voters agree, or null if there is none.
+   */
   async #findAgreedDigest(version: CatalogVersion): Promise<Digest | null> {
     const { selfId, primaryTracker, rpc } = this.#options
     const others = primaryTracker.voters().filter((id) => id !== selfId)
@@ -218,8 +234,8 @@ export class CatalogScrubber {
   }
 
   /**
-   * Returns true if the last scrub is recent. Otherwise starts one, so that a peer that asks for the digest again gets a
-   * freshly verified answer.
+   * Returns true if the last scrub is recent. Otherwise starts one, so that a peer that asks for the digest
+   * again gets a freshly verified answer.
    */
   #isFresh(): boolean {
     if (this.#options.clock.monotonicMs() - this.#endedAtMs < freshMs) return true

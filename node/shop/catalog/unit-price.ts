@@ -2,7 +2,10 @@
 
 import { z } from 'zod'
 
-/** Each unit's kind and exact size, as a multiple of 1 ng, 0.1 pl, 1 µm or 1 µm². Pints and gallons are those of the US. */
+/**
+ * Each unit's kind and exact size, as a multiple of 1 ng, 0.1 pl, 1 µm or 1 µm². Pints and gallons are those
+ * of the US.
+ */
 const units = {
   mg: ['weight', 1_000_000n],
   g: ['weight', 1_000_000_000n],
@@ -35,7 +38,10 @@ export const unitNames = Object.keys(units) as Unit[]
 /** An amount of a unit, with at most three decimals. */
 export type Measure = { readonly value: number; readonly unit: Unit }
 
-/** The largest value of a measure, and the largest ratio of reference to quantity. It keeps unit prices safe integers. */
+/**
+ * The largest value of a measure, and the largest ratio of reference to quantity. It keeps unit prices safe
+ * integers.
+ */
 const valueMax = 1_000_000
 
 /** Returns whether a number is a valid quantity: above 0, up to a million, with at most three decimals. */
@@ -57,7 +63,10 @@ export const measurementShape = {
   referenceValue: z.int('must be a whole number').min(1, 'must be at least 1').max(valueMax),
   referenceUnit: z.enum(unitNames),
 }
-/** How much a variant contains (the quantity), and the amount for which its unit price is shown (the reference). */
+/**
+ * How much a variant contains (the quantity), and the amount for which its unit price is shown (the
+ * reference).
+ */
 export type Measurement = z.infer<z.ZodObject<typeof measurementShape>>
 
 /** Reports a reference that can't be compared with the quantity. */
@@ -76,7 +85,10 @@ export function checkMeasurement(measurement: Measurement, context: z.Refinement
 /** Schema of a measurement. */
 export const measurementSchema = z.object(measurementShape).superRefine(checkMeasurement)
 
-/** Returns the price of the reference amount in minor units, rounded half up. `amount` is the price of the quantity. */
+/**
+ * Returns the price of the reference amount in minor units, rounded half up. `amount` is the price of the
+ * quantity.
+ */
 export function computeUnitPrice(amount: number, measurement: Measurement): number {
   const quantity = toSize(measurement.quantityValue, measurement.quantityUnit)
   const reference = toSize(measurement.referenceValue, measurement.referenceUnit)
@@ -97,7 +109,10 @@ const usualReferences: { readonly [unit in Unit]?: Unit } = {
   cm: 'm',
 }
 
-/** Joins a quantity and a reference. The default reference is 1 kg, 1 l or 1 m, or else one of the quantity's unit. */
+/**
+ * Joins a quantity and a reference. The default reference is 1 kg, 1 l or 1 m, or else one of the quantity's
+ * unit.
+ */
 export function toMeasurement(
   quantity: Measure,
   reference: Measure = { value: 1, unit: usualReferences[quantity.unit] ?? quantity.unit },

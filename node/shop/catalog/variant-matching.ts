@@ -16,7 +16,9 @@ function getWholeKey(variant: VariantPatch): string {
   return JSON.stringify([variant.sku ?? null, getOptionsKey(variant), title])
 }
 
-/** The rules for a patch without an id, strongest first. Only the first may pair variants that share a key. */
+/**
+ * The rules for a patch without an id, strongest first. Only the first may pair variants that share a key.
+ */
 const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[] = [
   { getKey: getWholeKey, mustBeUnique: false },
   { getKey: (variant) => (hasOptions(variant) ? getOptionsKey(variant) : null), mustBeUnique: true },
@@ -25,10 +27,10 @@ const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[]
 ]
 
 /**
- * Returns, for each patch, the existing variant that it changes, or undefined if it adds one. A patch with an `id` matches
- * only by it. Any other matches by SKU and options together, or else by its options, by its SKU, or by having no options.
- * The last three count only if no other patch and no other variant has the same value. Options outrank the SKU, so that
- * renumbering SKUs puts no other size into a shopper's cart.
+ * Returns, for each patch, the existing variant that it changes, or undefined if it adds one. A patch with an
+ * `id` matches only by it. Any other matches by SKU and options together, or else by its options, by its SKU,
+ * or by having no options. The last three count only if no other patch and no other variant has the same
+ * value. Options outrank the SKU, so that renumbering SKUs puts no other size into a shopper's cart.
  */
 export function matchVariants(
   patches: readonly VariantPatch[],

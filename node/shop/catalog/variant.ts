@@ -16,7 +16,10 @@ const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), curre
 export const pastPricesMax = 8
 /** Schema of a price history. */
 export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.int()])).max(pastPricesMax)
-/** A variant's past prices in minor units, each with the Unix time until which it was offered, oldest and lowest first. */
+/**
+ * A variant's past prices in minor units, each with the Unix time until which it was offered, oldest and
+ * lowest first.
+ */
 export type PriceHistory = [amount: number, untilSeconds: number][]
 
 /** Schema of the name of a tax class. */
@@ -45,7 +48,10 @@ export const variantSchema = z.object({
   unitPriceMeasurement: measurementSchema.nullable(),
   /** Private to staff. */
   metadata: metadataSchema.optional(),
-  /** The lowest price in the 30 days before the current reduction. The state machine sets it, if the variant had a price then. */
+  /**
+   * The lowest price in the 30 days before the current reduction. The state machine sets it, if the variant
+   * had a price then.
+   */
   priorPrice: priceSchema.optional(),
 })
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
@@ -109,8 +115,9 @@ export function variantTitle(options: Variant['options']): string {
 }
 
 /**
- * Returns the `count`th id of a catalog version that was proposed at `atMs`. Ids ascend, which keeps index writes
- * sequential. The time keeps them apart from the ids of another shop's export, and from those that a restore has undone.
+ * Returns the `count`th id of a catalog version that was proposed at `atMs`. Ids ascend, which keeps index
+ * writes sequential. The time keeps them apart from the ids of another shop's export, and from those that a
+ * restore has undone.
  */
 export function formatVariantId(atMs: number, version: number, count: number): VariantId {
   const time = Math.floor(atMs).toString(36).padStart(9, '0')

@@ -12,8 +12,8 @@ const formerVariantsMax = 250_000
 const infoColumns = 'id, sku, handle, title, variant_title AS variantTitle, image, price, status'
 
 /**
- * The `variants` table, an index of the products by variant, and `former_variants`, which has what a variant was before it
- * was deleted or got another SKU.
+ * The `variants` table, an index of the products by variant, and `former_variants`, which has what a variant
+ * was before it was deleted or got another SKU.
  */
 export class VariantTable {
   readonly #connection: Connection
@@ -21,7 +21,10 @@ export class VariantTable {
   readonly #cache = new LruMap<VariantId, VariantInfo | null>(cachedMax)
   /** Caches the SKUs that name exactly one variant, as nearly all do. */
   readonly #bySku = new LruMap<Sku, VariantInfo>(cachedMax)
-  /** Emitted within a command, for each product that it has changed. Listeners write rows, so they must be deterministic. */
+  /**
+   * Emitted within a command, for each product that it has changed. Listeners write rows, so they must be
+   * deterministic.
+   */
   readonly changedByCommand = new Emitter<[before: Product | null, after: Product | null]>()
 
   constructor(connection: Connection) {
@@ -60,13 +63,18 @@ export class VariantTable {
     return found
   }
 
-  /** Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first. */
+  /**
+   * Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first.
+   */
   findByFormerSku(sku: Sku, limit: number): VariantId[] {
     const sql = 'SELECT variant FROM former_variants WHERE sku = ? ORDER BY id DESC LIMIT ?'
     return this.#connection.all<{ variant: VariantId }>(sql, sku, limit).map(({ variant }) => variant)
   }
 
-  /** Returns a variant's SKU and full title, even if it was deleted. Not for commands, since it reads `former_variants`. */
+  /**
+   * Returns a variant's SKU and full title, even if it was deleted. Not for commands, since it reads
+   * `former_variants`.
+   */
   getLabel(id: VariantId): VariantLabel {
     const info = this.get(id)
     if (info !== null) return { sku: info.sku, title: fullTitle(info) }
@@ -87,7 +95,9 @@ export class VariantTable {
     this.#connection.run(trimSql, formerVariantsMax)
   }
 
-  /** Replaces the variants of `before` with those of `after`. Either is null if the product does not exist. */
+  /**
+   * Replaces the variants of `before` with those of `after`. Either is null if the product does not exist.
+   */
   replace(before: Product | null, after: Product | null): void {
     this.#clearCaches()
     if (before !== null) this.#deleteOthers(before, new Set(after?.variants.map(({ id }) => id)))

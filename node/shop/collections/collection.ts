@@ -58,7 +58,10 @@ function defineSchemas(object: typeof z.object) {
 export const bodySchemas = defineSchemas(z.strictObject as typeof z.object)
 const stored = defineSchemas(z.object)
 
-/** A stored collection. Its handle is not validated again, because an older Unicode version may lack its letters. */
+/**
+ * A stored collection. Its handle is not validated again, because an older Unicode version may lack its
+ * letters.
+ */
 export const collectionSchema = stored.collection.extend({ handle: text() })
 /** A named list of products: those that match a filter, or chosen ones. */
 export type Collection = z.output<typeof collectionSchema>
@@ -114,7 +117,10 @@ export function createFilterTest(product: Product): (filter: ScopeFilter) => boo
     amounts.some((amount) => amount >= (filter.minPrice ?? 0) && amount <= (filter.maxPrice ?? Infinity))
 }
 
-/** Returns the collection. @throws `not-found` if it is null */
+/**
+ * Returns the collection.
+ * @throws `not-found` if it is null
+ */
 export function requireFound(collection: Collection | null): Collection {
   if (collection === null) throw new SoukError('not-found', 'there is no such collection')
   return collection

@@ -60,7 +60,8 @@ export class CollectionService {
   }
 
   /**
-   * Stores what `change` makes of the current collection, which is null if there is none. It may change the handle. `position` counts from 1.
+   * Stores what `change` makes of the current collection, which is null if there is none. It may change the
+   * handle. `position` counts from 1.
    * @throws `invalid-request`, `conflict`, and the errors of `change` and of `RecordService.write`
    */
   async put(

@@ -53,7 +53,10 @@ export class ContentService {
     return this.pages.filter(({ name }, index) => index < footerPagesMax || legal.has(name))
   }
 
-  /** Returns whether the shop is in the European Economic Area or ships there. A shop without rates ships everywhere. */
+  /**
+   * Returns whether the shop is in the European Economic Area or ships there. A shop without rates ships
+   * everywhere.
+   */
   sellsInEea(): boolean {
     return eeaSellers.getOrInsertComputed(this.#quotes.settings().value, (checkout) => {
       if (eeaCountries.has(checkout.country ?? '')) return true
@@ -88,7 +91,8 @@ export class ContentService {
 
   /**
    * Replaces all pages, and returns their revision. A new page succeeds one that is gone if it has its title,
-   * or else its text. @throws like `RecordService.write`
+   * or else its text.
+   * @throws like `RecordService.write`
    */
   async replacePages(pages: readonly ContentPage[], revision: number | null): Promise<number> {
     const written = await this.#records.write((batch) => {
@@ -114,14 +118,20 @@ export class ContentService {
     return this.findPage(this.#settings.read(legalSetting).value.pages[kind])
   }
 
-  /** Returns the legal texts that have no page, or an empty one. Only a shop that sells in the EEA needs all of them. */
+  /**
+   * Returns the legal texts that have no page, or an empty one. Only a shop that sells in the EEA needs all
+   * of them.
+   */
   listMissingLegalPages(): LegalPageKind[] {
     return legalPageKinds
       .filter((kind) => this.sellsInEea() || (kind !== 'imprint' && kind !== 'guarantee'))
       .filter((kind) => (this.findLegalPage(kind)?.text.trim() ?? '') === '')
   }
 
-  /** Replaces the legal settings, and returns their revision. @throws `invalid-request`, and like `SettingsService.write` */
+  /**
+   * Replaces the legal settings, and returns their revision.
+   * @throws `invalid-request`, and like `SettingsService.write`
+   */
   async saveLegal(legal: Legal, revision: number): Promise<number> {
     for (const [kind, name] of Object.entries(legal.pages))
       if (this.findPage(name) === null) throw invalidField(`pages.${kind}`, 'there is no such page')

@@ -17,7 +17,9 @@ export class CurrencyTable {
     return this.get()?.code ?? null
   }
 
-  /** Returns the currency with the minor-unit digits of its amounts, or null before the cluster is created. */
+  /**
+   * Returns the currency with the minor-unit digits of its amounts, or null before the cluster is created.
+   */
   get(): Currency | null {
     return this.#meta.get<Currency | null>('currency', null)
   }

@@ -1,6 +1,7 @@
 /**
- * The shop's currency is fixed by the first log entry, and is sent to nodes with the member list. Its number of decimal
- * places is stored too, so that a release with newer currency data can't change what a stored amount means.
+ * The shop's currency is fixed by the first log entry, and is sent to nodes with the member list. Its number
+ * of decimal places is stored too, so that a release with newer currency data can't change what a stored
+ * amount means.
  */
 
 import { createClusterSchema } from '../../core/cluster/commands.ts'
@@ -25,7 +26,8 @@ function toFields(currency: Currency) {
 
 function createCurrencyService({ fields: messages, members, nodeConfig, stores }: Core<CurrencyRows>) {
   const initial = initialCurrency(nodeConfig.currency)
-  // Keep the currency in memory, because a node that becomes a voter clears its tables before it replays the log.
+  // Keep the currency in memory, because a node that becomes a voter clears its tables before it replays the
+  // log.
   let known = stores.shop.currency.get()
   members.changed.on((list) => {
     known = stores.shop.currency.get() ?? known

@@ -65,9 +65,9 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
 type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
 
 /**
- * Returns the users whose input counts as the customer's own, because anybody can type any e-mail address: the
- * account that has verified it, or else those for whom a payment, a shipment or staff vouch, or else the first to
- * use it. `orders` are newest first.
+ * Returns the users whose input counts as the customer's own, because anybody can type any e-mail address:
+ * the account that has verified it, or else those for whom a payment, a shipment or staff vouch, or else the
+ * first to use it. `orders` are newest first.
  */
 function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord | undefined): string[] {
   if (account?.isEmailVerified) return [account.id]
@@ -79,7 +79,9 @@ function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord |
   return [oldest !== undefined && oldest.createdAt < account.createdAt ? oldest.owner : account.id]
 }
 
-/** Returns the customer with an address, or null if that has neither an account nor an order that was placed. */
+/**
+ * Returns the customer with an address, or null if that has neither an account nor an order that was placed.
+ */
 function readCustomer(reader: Reader, email: string, isDetailed: boolean): Customer | null {
   const sql = `SELECT json, contact, ${owner} AS owner FROM ${byEmail} CROSS JOIN orders USING (log_index)
     WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?`
@@ -134,12 +136,17 @@ function findCustomer(reader: Reader, id: string): Customer | null {
   return email ? readCustomer(reader, email, true) : null
 }
 
-/** A place in the list: after the contact with the log index `key`, or, once that is 0, after the account `id`. */
+/**
+ * A place in the list: after the contact with the log index `key`, or, once that is 0, after the account
+ * `id`.
+ */
 type Position = { readonly key: number; readonly id: string }
 type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
 type Matches = (contact: string | null) => boolean
 
-/** Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too. */
+/**
+ * Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too.
+ */
 function hasNoLaterMatch(email: string, after: string): string {
   return `NOT EXISTS (SELECT 1 FROM (SELECT contact FROM ${byEmail} WHERE ${contactEmail} = lower(${email})
     AND log_index > ${after} ORDER BY log_index LIMIT ${examinedOrdersMax}) later

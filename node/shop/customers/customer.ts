@@ -56,7 +56,9 @@ const customerSchema = z.object({
 /** An e-mail address with the sums of its orders. */
 export type Customer = z.infer<typeof customerSchema>
 
-/** Schema of a query for one customer by `id`, or for a page of those of whom a contact has the words of `q`. */
+/**
+ * Schema of a query for one customer by `id`, or for a page of those of whom a contact has the words of `q`.
+ */
 export const customerQuerySchema = z.object({
   id: subjectSchema.optional(),
   q: text().max(200).optional(),

@@ -38,7 +38,10 @@ const freeEmailsQuery = query('free-emails', {
   response: z.array(z.boolean()),
 })
 
-/** Reads customers from the voters, keeps the notes of staff, and verifies the addresses of accounts. Each method may throw `no-primary`. */
+/**
+ * Reads customers from the voters, keeps the notes of staff, and verifies the addresses of accounts. Each
+ * method may throw `no-primary`.
+ */
 export class CustomerService {
   readonly #log: Core['log']
   readonly #random: Core['random']
@@ -55,12 +58,18 @@ export class CustomerService {
     )
   }
 
-  /** Returns a page of customers, those with the latest order first. @throws `invalid-request` for a cursor of another list */
+  /**
+   * Returns a page of customers, those with the latest order first.
+   * @throws `invalid-request` for a cursor of another list
+   */
   async list(request: CustomerQuery): Promise<CustomerPage> {
     return await this.#log.query(customersQuery, request, { isReport: true })
   }
 
-  /** Returns the customer with the e-mail address of an order or an account. @throws `not-found` */
+  /**
+   * Returns the customer with the e-mail address of an order or an account.
+   * @throws `not-found`
+   */
   async get(id: string): Promise<Customer> {
     const [customer] = subjectSchema.safeParse(id).success ? (await this.list({ id, limit: 1 })).items : []
     if (customer === undefined) throw new SoukError('not-found', 'there is no such customer')
@@ -87,12 +96,18 @@ export class CustomerService {
     return await this.#log.query(notesQuery, { order })
   }
 
-  /** Adds a note, once per `command`, and returns its id. @throws `not-found`, `conflict` for too many notes */
+  /**
+   * Adds a note, once per `command`, and returns its id.
+   * @throws `not-found`, `conflict` for too many notes
+   */
   async addNote(note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> {
     return await this.#log.propose(addNote, command ?? this.#log.freshCommandId(), note)
   }
 
-  /** Deletes a note of one kind. @throws `not-found` if it is of the other kind */
+  /**
+   * Deletes a note of one kind.
+   * @throws `not-found` if it is of the other kind
+   */
   async deleteNote(id: number, isAboutCustomer: boolean): Promise<void> {
     await this.#log.submit(deleteNote, { id, isAboutCustomer })
   }
@@ -102,7 +117,10 @@ export class CustomerService {
     await this.#log.submit(recordPasswordReset, { user, client, isVerification: true })
   }
 
-  /** Marks an account's address as verified. @throws `forbidden` if its sessions were revoked after `since` */
+  /**
+   * Marks an account's address as verified.
+   * @throws `forbidden` if its sessions were revoked after `since`
+   */
   async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
     await this.#log.submit(verifyEmail, { user, since })
   }

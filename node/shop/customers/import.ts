@@ -1,4 +1,6 @@
-/** Customers from another shop. Each becomes an account without a password, which only a password reset opens. */
+/**
+ * Customers from another shop. Each becomes an account without a password, which only a password reset opens.
+ */
 
 import { z } from 'zod'
 import { formatInstant } from '../../core/log/outcome.ts'
@@ -10,8 +12,8 @@ import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
 
 /**
- * Creates an account for each address that has none, and returns for each customer whether it did. It adds nothing to an
- * existing account, because anybody can register any address.
+ * Creates an account for each address that has none, and returns for each customer whether it did. It adds
+ * nothing to an existing account, because anybody can register any address.
  */
 export const importCustomers = command('customers.import', {
   level: 1,

@@ -15,8 +15,8 @@ const notesMax = 100
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
 /**
- * The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. If an order gets another
- * e-mail address, the notes on the customer move to another order with the old one.
+ * The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. If an
+ * order gets another e-mail address, the notes on the customer move to another order with the old one.
  */
 export class NoteTable {
   readonly #connection: Connection

@@ -19,12 +19,16 @@ export function normalizeCode(typed: string): string {
 /** The most shipping methods that a code names. */
 export const freeShippingMethodsMax = 200
 
-/** Without `methods` and `priceMax`, the code pays only for the cheapest delivery within the shop's country. */
+/**
+ * Without `methods` and `priceMax`, the code pays only for the cheapest delivery within the shop's country.
+ */
 const freeShippingSchema = z.object({
   type: z.literal('free-shipping'),
   /** The names of the shipping methods that it pays for, to any country. */
   methods: z.array(text().min(1).max(80)).min(1).max(freeShippingMethodsMax).optional(),
-  /** The highest price that it pays, in minor units. A method that costs more is paid in full by the shopper. */
+  /**
+   * The highest price that it pays, in minor units. A method that costs more is paid in full by the shopper.
+   */
   priceMax: priceAmountSchema.optional(),
 })
 /** The limits of a free-shipping code. */
@@ -81,7 +85,9 @@ export const discountSchema = discountFieldsSchema.extend({
   id: z.int(),
   /** The log index of the last change by staff. */
   revision: z.int(),
-  /** The orders that hold the code. An order that is canceled or refunded before shipping gives its use back. */
+  /**
+   * The orders that hold the code. An order that is canceled or refunded before shipping gives its use back.
+   */
   uses: z.int(),
 })
 /** A discount code with its conditions and use count. */

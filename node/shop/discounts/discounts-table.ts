@@ -39,7 +39,9 @@ function hashEmail(email: string): string {
   return hash('sha256', foldEmail(email), 'base64url')
 }
 
-/** The `discounts` table, and `discount_uses`, which records the customers of codes that each may use once. */
+/**
+ * The `discounts` table, and `discount_uses`, which records the customers of codes that each may use once.
+ */
 export class DiscountTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof discountEventTypes>
@@ -95,7 +97,9 @@ export class DiscountTable {
     this.#appendEvent('discount.deleted', code)
   }
 
-  /** Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason. */
+  /**
+   * Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason.
+   */
   check(code: string, subtotal: number, at: string, user: UserId): AppliedDiscount | DiscountRefusal {
     const discount = this.get(code)
     if (discount === null) return { reason: 'unknown' }
@@ -107,7 +111,10 @@ export class DiscountTable {
       : { id, code, value }
   }
 
-  /** Returns whether an order of the user, or of its earlier guest sessions, holds a discount that each may use once. */
+  /**
+   * Returns whether an order of the user, or of its earlier guest sessions, holds a discount that each may
+   * use once.
+   */
   hasUsed({ id }: Key, user: UserId): boolean {
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
       SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?)`
@@ -115,8 +122,9 @@ export class DiscountTable {
   }
 
   /**
-   * Returns whether a paid or shipped order holds such a discount under the customer's e-mail address, the address of their
-   * account, or the account of their address. Anybody can enter any address, so an unpaid order does not count.
+   * Returns whether a paid or shipped order holds such a discount under the customer's e-mail address, the
+   * address of their account, or the account of their address. Anybody can enter any address, so an unpaid
+   * order does not count.
    */
   hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
     const own = this.#connection.one<{ email: string }>(

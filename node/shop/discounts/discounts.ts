@@ -41,7 +41,9 @@ const checkQuery = query('discount-check', {
   response: z.union([appliedDiscountSchema, discountRefusalSchema]),
 })
 
-/** Reads and changes discount codes, which only voters store. Every method expects codes from `normalizeCode`. */
+/**
+ * Reads and changes discount codes, which only voters store. Every method expects codes from `normalizeCode`.
+ */
 export class DiscountService {
   readonly #context: Core<DiscountRows>
 
@@ -60,18 +62,26 @@ export class DiscountService {
     )
   }
 
-  /** Returns whether the shop has a code. It reads the local replica, which normally lags by under a second. */
+  /**
+   * Returns whether the shop has a code. It reads the local replica, which normally lags by under a second.
+   */
   hasAny(): boolean {
     return this.#context.shop.discounts.hasAny()
   }
 
-  /** Returns a discount, or null. @throws `no-primary` */
+  /**
+   * Returns a discount, or null.
+   * @throws `no-primary`
+   */
   async get(code: string): Promise<Discount | null> {
     if (!discountCodeSchema.safeParse(code).success) return null
     return await this.#context.log.query(getQuery, { code })
   }
 
-  /** Returns up to 200 discounts by code. `next` is the `after` of the next page. @throws `no-primary` */
+  /**
+   * Returns up to 200 discounts by code. `next` is the `after` of the next page.
+   * @throws `no-primary`
+   */
   async list(after: string, limit: number): Promise<{ items: Discount[]; next: string | null }> {
     const found = await this.#context.log.query(listQuery, { after, limit: limit + 1 })
     const items = found.slice(0, limit)
@@ -79,8 +89,9 @@ export class DiscountService {
   }
 
   /**
-   * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because the log
-   * checks again when it places the order. Only the log looks at e-mail addresses, because anybody can ask about any.
+   * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
+   * the log checks again when it places the order. Only the log looks at e-mail addresses, because anybody
+   * can ask about any.
    * @throws `no-primary` if no voter responds
    */
   async check(code: string, subtotal: number, user: UserId): Promise<AppliedDiscount | DiscountRefusal> {
@@ -90,7 +101,8 @@ export class DiscountService {
 
   /**
    * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code.
-   * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`,
+   * `no-primary`, `outcome-unknown`
    */
   async put(fields: DiscountFields, revision?: number): Promise<Discount> {
     requireValid(findDiscountErrors(fields))

@@ -21,8 +21,8 @@ function eraseOrder(tables: OrderRows, order: OrderHead): void {
 }
 
 /**
- * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. The account that
- * it has replaced gets the next job. Returns the users visited.
+ * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. The
+ * account that it has replaced gets the next job. Returns the users visited.
  */
 function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const { account } = job
@@ -82,7 +82,10 @@ export const continueErasure = command('erasure.continue', {
   },
 })
 
-/** Erases orders, and the guests who placed them unless those have since logged in to an account. Skips unknown ids. */
+/**
+ * Erases orders, and the guests who placed them unless those have since logged in to an account. Skips
+ * unknown ids.
+ */
 export const eraseOrders = command('orders.erase', {
   level: 1,
   body: z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
@@ -109,7 +112,10 @@ export const erasePreviousEmails = command('previous-emails.erase', {
   audit: () => named('customer.erased', 'previous-emails'),
 })
 
-/** Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases them again. */
+/**
+ * Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases
+ * them again.
+ */
 export const eraseWithdrawals = command('withdrawals.erase', {
   level: 1,
   body: z.object({ ids: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
@@ -122,8 +128,9 @@ export const eraseWithdrawals = command('withdrawals.erase', {
 })
 
 /**
- * Deletes the next batch of erased buyers whose retention period is over, and returns whether there were any. The primary
- * computes `issuedBefore` from the checkout settings of `revision`, because voters may differ in their time zone data.
+ * Deletes the next batch of erased buyers whose retention period is over, and returns whether there were any.
+ * The primary computes `issuedBefore` from the checkout settings of `revision`, because voters may differ in
+ * their time zone data.
  */
 export const expireBuyers = command('invoice-buyers.expire', {
   level: 1,
@@ -137,7 +144,10 @@ export const expireBuyers = command('invoice-buyers.expire', {
   },
 })
 
-/** Erases users, orders and withdrawals from a restored backup in one pass, and completes the backup's unfinished erasures. */
+/**
+ * Erases users, orders and withdrawals from a restored backup in one pass, and completes the backup's
+ * unfinished erasures.
+ */
 export function eraseRestored(
   tables: WithdrawalRows,
   { users, orders }: { readonly users: readonly UserId[]; readonly orders: readonly OrderId[] },
@@ -146,7 +156,8 @@ export function eraseRestored(
   for (const user of users) {
     const account = tables.accounts.get(user)
     if (account !== null) deleteAccount(tables, account, index)
-    // Erase the user's orders even if the backup has no such account: the user may have registered after it was taken.
+    // Erase the user's orders even if the backup has no such account: the user may have registered after it
+    // was taken.
     tables.erasures.putJob({ account: user, user, afterIndex: 0 })
   }
   for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())

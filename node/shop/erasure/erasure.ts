@@ -41,6 +41,8 @@ export type ErasureReport = {
   withdrawals: number
   /** The number of invoices and credit notes of these orders. */
   invoices: number
-  /** The last day on which one of them keeps the name and address, or null if they are erased with the orders. */
+  /**
+   * The last day on which one of them keeps the name and address, or null if they are erased with the orders.
+   */
   invoicesRetainedUntil: string | null
 }

@@ -61,7 +61,10 @@ type Visitor = (ids: OrderId[]) => Promise<unknown>
 type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
 
-/** Erases a person's data (GDPR Article 17), and completes account erasures and retention periods in the background. */
+/**
+ * Erases a person's data (GDPR Article 17), and completes account erasures and retention periods in the
+ * background.
+ */
 export class ErasureService {
   readonly #context: Core<WithdrawalRows>
   readonly #users: UserService
@@ -88,8 +91,8 @@ export class ErasureService {
   }
 
   /**
-   * Erases an account and its personal data at its owner's request. Open orders keep their contact data until they close.
-   * Throws like `UserService.changePassword`.
+   * Erases an account and its personal data at its owner's request. Open orders keep their contact data until
+   * they close. Throws like `UserService.changePassword`.
    */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const previousHash = await this.#users.verifyPassword(user, password)
@@ -100,8 +103,9 @@ export class ErasureService {
   }
 
   /**
-   * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked guests, every
-   * order with this e-mail in its contact or on an invoice, and every withdrawal with it. Case and surrounding whitespace are ignored.
+   * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked
+   * guests, every order with this e-mail in its contact or on an invoice, and every withdrawal with it. Case
+   * and surrounding whitespace are ignored.
    * @throws `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
@@ -120,7 +124,8 @@ export class ErasureService {
     for (let changes; (changes = await this.#findEmailChanges(email)).length > 0;)
       await log.submit(erasePreviousEmails, { changes })
     await this.#visitWithdrawals(email, (ids) => log.submit(eraseWithdrawals, { ids }))
-    // The account is erased last, because a retry needs it to find the remaining orders. A concurrent request may erase it first.
+    // The account is erased last, because a retry needs it to find the remaining orders. A concurrent request
+    // may erase it first.
     if (report.account !== null)
       await log.submit(eraseAccount, { user: report.account }, { waitLocal: true }).catch(ignoreNotFound)
     return { ...report, withdrawals }

@@ -6,8 +6,8 @@ import type { AccountContext } from '../accounts/accounts-table.ts'
 
 const pollIntervalMs = 2_000
 /**
- * Delay between noticing an erasure and wiping the files. Pending orders and carts can drop their copies of the data
- * meanwhile, and one wipe covers several erasures.
+ * Delay between noticing an erasure and wiping the files. Pending orders and carts can drop their copies of
+ * the data meanwhile, and one wipe covers several erasures.
  */
 const delayMs = 10_000
 /** Pause after each 4 MiB step of wiping erased data from a database file. */
@@ -55,33 +55,39 @@ export class Purger {
     await stores.shop.removeSetAsideFiles()
     for (const store of [stores.shop, stores.log, stores.local])
       await store.wipe(() => this.#wait(stepPauseMs))
-    // Don't record the purge as done if a snapshot was installed meanwhile: it may still contain the erased data.
+    // Don't record the purge as done if a snapshot was installed meanwhile: it may still contain the erased
+    // data.
     if (replacements !== this.#replacements) return
     await writeDurably(stores.local, () => stores.local.revocations.setPurgedIndex(index))
     logger.info({ index }, 'purged erased data from all files')
   }
 
-  /** Returns whether this node's tables and Raft log are free of the data that was erased up to log index `index`. */
+  /**
+   * Returns whether this node's tables and Raft log are free of the data that was erased up to log index
+   * `index`.
+   */
   async #areRowsGone(index: LogIndex): Promise<boolean> {
     const { stores, primaryTracker, snapshots, selfId } = this.#context
     if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
     if (primaryTracker.followsLog())
       return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
-    // Don't discard a voter's Raft log, even while the voter applies no entries because it waits for a snapshot.
+    // Don't discard a voter's Raft log, even while the voter applies no entries because it waits for a
+    // snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
     if (stores.shop.applied().index === 0) return true
-    // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a catalog-only
-    // snapshot deletes them.
+    // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a
+    // catalog-only snapshot deletes them.
     const primary = primaryTracker.primary()
     if (primary !== null) await snapshots.pullCatalog(primary.id)
     return false
   }
 
   /**
-   * Discards the Raft log of a node that is no longer a voter, because it may contain erased data. Compacts it as a
-   * snapshot would, up to an entry that the primary announced as committed; the log's own last entry may be uncommitted.
-   * This is safe, because the node needs a full snapshot before it can follow the log again.
+   * Discards the Raft log of a node that is no longer a voter, because it may contain erased data. Compacts
+   * it as a snapshot would, up to an entry that the primary announced as committed; the log's own last entry
+   * may be uncommitted. This is safe, because the node needs a full snapshot before it can follow the log
+   * again.
    * @returns Whether the log has no entry at or before `erasedIndex`.
    */
   #compactFormerLog(erasedIndex: LogIndex): boolean {

@@ -13,7 +13,9 @@ export type FeedRows = { readonly events: EventTable }
 /** A row of `shop_events`. `atMs` is by the calendar. */
 export type EventRow = StoredEvent & { readonly atMs: number }
 
-/** Appends an event of one of `Types`. Only a command may call it, so that all voters assign the same numbers. */
+/**
+ * Appends an event of one of `Types`. Only a command may call it, so that all voters assign the same numbers.
+ */
 export type AppendEvent<Types extends readonly string[]> = (
   type: Types[number],
   subject: string,
@@ -39,7 +41,10 @@ export class EventTable {
     })
   }
 
-  /** Returns the function that appends events of these types. @throws InvariantError if no module declares one of them. */
+  /**
+   * Returns the function that appends events of these types.
+   * @throws InvariantError if no module declares one of them.
+   */
   createAppender<Types extends readonly string[]>(types: Types): AppendEvent<Types> {
     for (const type of types) assert(this.#declared.has(type), `no module declares the event type ${type}`)
     return (type, subject, subjectVersion) => this.#insert(this.newest() + 1, type, subject, subjectVersion)
@@ -60,7 +65,9 @@ export class EventTable {
       this.#connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
   }
 
-  /** Returns true if `number` is a valid cursor: an event's number, or the number directly before an event. */
+  /**
+   * Returns true if `number` is a valid cursor: an event's number, or the number directly before an event.
+   */
   hasCursor(number: number): boolean {
     const sql = 'SELECT 1 FROM shop_events WHERE number IN (?, ?)'
     return this.#connection.one(sql, number, number + 1) !== undefined

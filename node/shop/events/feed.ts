@@ -9,11 +9,16 @@ import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type
 import type { EventRow, FeedRows } from './events-table.ts'
 import { findFork } from './timeline.ts'
 
-/** Maximum event rows scanned for one feed page (a few milliseconds), including those that the type filter skips. */
+/**
+ * Maximum event rows scanned for one feed page (a few milliseconds), including those that the type filter
+ * skips.
+ */
 const rowsMax = 2_000
 /** A feed page ends once its events reach this size, so that it fits in one network frame. */
 const pageSizeBytesMax = 1024 * 1024
-/** How often feed subscribers are woken to check for events, since a non-voter is not notified of new ones. */
+/**
+ * How often feed subscribers are woken to check for events, since a non-voter is not notified of new ones.
+ */
 const pollIntervalMs = 1_000
 
 const requestSchema = z.object({
@@ -22,7 +27,10 @@ const requestSchema = z.object({
   limit: z.int().min(1).max(rowsMax),
   isLinearizable: z.boolean(),
 })
-/** Cursor errors are returned as `problem`, because a thrown error would make the caller retry on another voter. */
+/**
+ * Cursor errors are returned as `problem`, because a thrown error would make the caller retry on another
+ * voter.
+ */
 const problemSchema = z.object({
   problem: z.enum(['empty', 'too-old', 'other-timeline']),
   newest: z.int(),
@@ -63,8 +71,8 @@ export class EventFeed {
 
   /**
    * Returns the events after a cursor, oldest first.
-   * @throws SoukError `too-old` if the cursor has expired, `other-timeline` (with `fork`) if it was lost in a restore,
-   * `conflict` until the cluster is created, or `no-primary`.
+   * @throws SoukError `too-old` if the cursor has expired, `other-timeline` (with `fork`) if it was lost in a
+   * restore, `conflict` until the cluster is created, or `no-primary`.
    */
   async read({ isLinearizable = true, ...selection }: FeedQuery): Promise<FeedPage> {
     const request = { ...selection, types: [...selection.types], isLinearizable }
@@ -81,7 +89,10 @@ export class EventFeed {
     throw new SoukError('too-old', message, { newest })
   }
 
-  /** Calls `listener` when there may be new events, and at least once per second. Returns the unsubscribe function. */
+  /**
+   * Calls `listener` when there may be new events, and at least once per second. Returns the unsubscribe
+   * function.
+   */
   follow(listener: () => void): () => void {
     if (this.#listeners.size === 0) this.#schedulePoll()
     this.#listeners.add(listener)

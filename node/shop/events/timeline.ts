@@ -1,8 +1,8 @@
 import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 
 /**
- * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which it branched
- * from the original cluster.
+ * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which
+ * it branched from the original cluster.
  */
 export type ShopTimeline = Timeline & {
   /** The last order number that the restored cluster shares with the original one, or 0. */
@@ -14,15 +14,15 @@ export type ShopTimeline = Timeline & {
 }
 
 /**
- * A feed cursor less than this far past the last event that a restore kept is taken to name a lost event. No cluster writes
- * that many events, and a restored cluster's event numbers jump ahead by 10¹² or more.
+ * A feed cursor less than this far past the last event that a restore kept is taken to name a lost event. No
+ * cluster writes that many events, and a restored cluster's event numbers jump ahead by 10¹² or more.
  */
 const lostEventsMax = 1e9
 
 /**
- * For a feed cursor that names an event lost in one of this cluster's restores, returns the last event that the restore
- * kept. Returns null for any other cursor, such as one from another cluster restored from the same shop, because it is
- * unknown which events that cluster shares with this one.
+ * For a feed cursor that names an event lost in one of this cluster's restores, returns the last event that
+ * the restore kept. Returns null for any other cursor, such as one from another cluster restored from the
+ * same shop, because it is unknown which events that cluster shares with this one.
  */
 export function findFork(timelines: readonly ShopTimeline[], cursor: number): number | null {
   const isAfter = ({ forkEvent }: ShopTimeline): boolean =>

@@ -1,21 +1,25 @@
-/** Flow control for image replication: adapts the number of concurrent requests to the disk and the network. */
+/**
+ * Flow control for image replication: adapts the number of concurrent requests to the disk and the network.
+ */
 
 const windowMax = 16
 /**
- * Target for the queueing delay that one batch of concurrent image fetches may cause. Low, because Raft uses the same
- * connection and disk.
+ * Target for the queueing delay that one batch of concurrent image fetches may cause. Low, because Raft uses
+ * the same connection and disk.
  */
 const queueingMsMax = 200
-/** Maximum bytes requested in one round of image fetches. Well below a peer's limit on queued response bytes. */
+/**
+ * Maximum bytes requested in one round of image fetches. Well below a peer's limit on queued response bytes.
+ */
 const roundSizeBytesMax = 12 * 1024 * 1024
 
 /** The size and duration of one completed image fetch. */
 export type Transfer = { readonly sizeBytes: number; readonly durationMs: number }
 
 /**
- * Returns how many images to fetch concurrently in the next round: 1 to 16, and at most twice this round's successes. It
- * shrinks as the time between the round's first and last response grows, which indicates queueing. Latency alone does not
- * shrink it (as in TCP Vegas).
+ * Returns how many images to fetch concurrently in the next round: 1 to 16, and at most twice this round's
+ * successes. It shrinks as the time between the round's first and last response grows, which indicates
+ * queueing. Latency alone does not shrink it (as in TCP Vegas).
  */
 export function nextWindow(transfers: readonly Transfer[]): number {
   const durationsMs = transfers.map(({ durationMs }) => durationMs)

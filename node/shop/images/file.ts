@@ -1,6 +1,7 @@
 /**
- * An image file holds the header length (4 bytes, big-endian), a JSON header, then every resolution. The header lists each
- * resolution's SHA-256, and the image's name is the header's hash, so partial reads can be verified.
+ * An image file holds the header length (4 bytes, big-endian), a JSON header, then every resolution. The
+ * header lists each resolution's SHA-256, and the image's name is the header's hash, so partial reads can be
+ * verified.
  */
 
 import { hash } from 'node:crypto'
@@ -14,7 +15,9 @@ const lengthSizeBytes = 4
 const headerSizeBytesMax = 1_020
 /** A generous estimate of what a square photo takes with its smaller resolutions, for each of its pixels. */
 const bytesPerPixelGuess = 0.3
-/** The most that is read by that estimate. Beyond it, a second read costs less than copying what nobody wants. */
+/**
+ * The most that is read by that estimate. Beyond it, a second read costs less than copying what nobody wants.
+ */
 const firstReadSizeBytesMax = 128 * 1024
 
 const positive = z.int().min(1)
@@ -68,7 +71,9 @@ function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt:
   return parsed.success ? { head: parsed.data, endsAt } : null
 }
 
-/** Reads the smallest resolution at least `width` wide, else the largest. Returns null if missing or corrupt. */
+/**
+ * Reads the smallest resolution at least `width` wide, else the largest. Returns null if missing or corrupt.
+ */
 export async function readSize(name: ImageName, width: number, read: ReadRange): Promise<ImageSize | null> {
   // The resolutions are stored smallest first, so one read usually has the header and the wanted one.
   const guessBytes = Math.min(Math.floor(width * width * bytesPerPixelGuess), firstReadSizeBytesMax)

@@ -7,18 +7,20 @@ import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
-/** RPC options for transferring an image. The timeout allows for 4 MB over a slow link between data centers. */
+/**
+ * RPC options for transferring an image. The timeout allows for 4 MB over a slow link between data centers.
+ */
 const transferOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
 /** Total time allowed for copying an uploaded image to peers, or for fetching an image from them. */
 const operationTimeoutMs = 15_000
 /**
- * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does not push its
- * images to others, so a single copy could be lost.
+ * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does
+ * not push its images to others, so a single copy could be lost.
  */
 export const replicasMin = 2
 /**
- * Maximum concurrent fetches from peers for images that visitors request. Each takes about 10 MB of memory, and anyone can
- * trigger one by requesting an unknown name.
+ * Maximum concurrent fetches from peers for images that visitors request. Each takes about 10 MB of memory,
+ * and anyone can trigger one by requesting an unknown name.
  */
 const fetchesMax = 16
 
@@ -28,7 +30,9 @@ export type ImageUploadResult = { readonly name: ImageName; readonly acks: numbe
 /** The result of a fetch. `isAbsent` means that every live member reported having no intact copy. */
 export type FetchResult = { readonly file: Uint8Array | null; readonly isAbsent: boolean }
 
-/** Stores, replicates and serves images. An image that is missing locally is fetched from a peer on demand. */
+/**
+ * Stores, replicates and serves images. An image that is missing locally is fetched from a peer on demand.
+ */
 export class ImageService {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
@@ -53,9 +57,10 @@ export class ImageService {
   }
 
   /**
-   * Stores an image (sizes smallest first) and replicates it to `--cart-acks` nodes, at least two. It succeeds with fewer
-   * copies if the other members are down or full.
-   * @throws SoukError `too-large`, `disk-full`, or `no-primary` if this node may have been removed from the cluster.
+   * Stores an image (sizes smallest first) and replicates it to `--cart-acks` nodes, at least two. It
+   * succeeds with fewer copies if the other members are down or full.
+   * @throws SoukError `too-large`, `disk-full`, or `no-primary` if this node may have been removed from the
+   * cluster.
    */
   async add(sizes: readonly ImageSize[]): Promise<ImageUploadResult> {
     const { clusterTime, members, selfId } = this.#context
@@ -78,7 +83,8 @@ export class ImageService {
     const others = this.#rankPeers()
     const failed: MemberId[] = []
     let acks = 1
-    // Send to one member at a time, to stop once there are enough copies. Anti-entropy reaches the others later.
+    // Send to one member at a time, to stop once there are enough copies. Anti-entropy reaches the others
+    // later.
     while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
@@ -90,8 +96,8 @@ export class ImageService {
         logger.debug({ member, reason: error.message }, 'failed to replicate a new image to a member')
       }
     }
-    // Fail if this node has the only copy and may have been removed from the cluster, which a live peer's refusal suggests.
-    // No peer would ever fetch that copy.
+    // Fail if this node has the only copy and may have been removed from the cluster, which a live peer's
+    // refusal suggests. No peer would ever fetch that copy.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
     if (acks < Math.min(wanted, members.list().length))
@@ -99,7 +105,10 @@ export class ImageService {
     return { acks, wanted }
   }
 
-  /** Returns the smallest resolution at least `width` wide, or else the largest. Null if no member has the image. */
+  /**
+   * Returns the smallest resolution at least `width` wide, or else the largest. Null if no member has the
+   * image.
+   */
   async size(name: ImageName, width: number): Promise<ImageSize | null> {
     const { imageStorage } = this.#context
     const own = await readSize(name, width, (start, sizeBytes) => imageStorage.read(name, start, sizeBytes))
@@ -118,7 +127,10 @@ export class ImageService {
     return (await this.readLocal(name)) ?? (await this.fetch(name, this.#context.clusterTime.nowMs())).file
   }
 
-  /** Reads and verifies the local file. If it is missing, corrupt or unreadable, schedules a new fetch and returns null. */
+  /**
+   * Reads and verifies the local file. If it is missing, corrupt or unreadable, schedules a new fetch and
+   * returns null.
+   */
   async readLocal(name: ImageName): Promise<Uint8Array | null> {
     const { logger, imageStorage } = this.#context
     const wasKnown = this.#inventory.has(name)

@@ -20,8 +20,8 @@ const checksPerTick = 2_000
 export type ImagePage = { images: StoredImage[]; cursor: string; isLast: boolean }
 
 /**
- * Tracks the images on this node's disk. All writes and deletions go through it. Images are listed in arrival order, so
- * peers can page through them incrementally.
+ * Tracks the images on this node's disk. All writes and deletions go through it. Images are listed in arrival
+ * order, so peers can page through them incrementally.
  */
 export class ImageInventory {
   readonly #context: ImageContext
@@ -38,7 +38,10 @@ export class ImageInventory {
     this.#context = context
   }
 
-  /** Reads the list of images from disk, on the first call only. After a disk error, the next call tries again. */
+  /**
+   * Reads the list of images from disk, on the first call only. After a disk error, the next call tries
+   * again.
+   */
   async load(): Promise<void> {
     this.#loading ??= this.#read().catch((error: unknown) => {
       this.#loading = null
@@ -77,7 +80,10 @@ export class ImageInventory {
     return this.#arrivals.length === 0 ? null : `${this.#context.incarnationId}:${this.#arrivals.length}`
   }
 
-  /** Returns the images that arrived after `cursor`. A cursor from before this node's restart starts at the beginning. */
+  /**
+   * Returns the images that arrived after `cursor`. A cursor from before this node's restart starts at the
+   * beginning.
+   */
   page(cursor: string | null): ImagePage {
     const prefix = `${this.#context.incarnationId}:`
     const start = cursor?.startsWith(prefix) === true ? Number(cursor.slice(prefix.length)) || 0 : 0
@@ -89,7 +95,10 @@ export class ImageInventory {
     return { images, cursor: `${prefix}${end}`, isLast: end === this.#arrivals.length }
   }
 
-  /** Stores an image durably. @throws SoukError `disk-full`. */
+  /**
+   * Stores an image durably.
+   * @throws SoukError `disk-full`.
+   */
   async write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
     await this.#context.imageStorage.write(name, file, neededAtMs)
     this.#add(name, neededAtMs)

@@ -5,12 +5,18 @@ import type { ImageService } from './images.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { findReferences } from './references.ts'
 
-/** Retention of an unreferenced image, in case an administrator undoes a change or has not saved the product yet. */
+/**
+ * Retention of an unreferenced image, in case an administrator undoes a change or has not saved the product
+ * yet.
+ */
 export const unreferencedRetentionMs = 90 * dayMs
 /** Pause after each image file that is checked for corruption, which limits reads to about 10 MB/s. */
 const scrubPauseMs = 50
 
-/** Runs two daily jobs: a scrubber that detects corrupt image files, and garbage collection of unreferenced images. */
+/**
+ * Runs two daily jobs: a scrubber that detects corrupt image files, and garbage collection of unreferenced
+ * images.
+ */
 export class ImageMaintenance {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory

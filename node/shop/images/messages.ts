@@ -36,5 +36,8 @@ export const imageGetRpc = rpc('image-get', {
   response: z.object({ file: file.nullable() }),
 })
 
-/** The heartbeat field with the end of the member's image list. It changes whenever the member stores a new image. */
+/**
+ * The heartbeat field with the end of the member's image list. It changes whenever the member stores a new
+ * image.
+ */
 export const imagesHeartbeat = fields(heartbeatSchema, { imageCursor: cursor.optional() })

@@ -7,7 +7,10 @@ export type StoredImage = { readonly name: ImageName; readonly neededAtMs: numbe
 export interface ImageStorage {
   /** Reads a byte range, which is shorter at the end of the file. Returns null if the file does not exist. */
   read(name: ImageName, start: number, sizeBytes: number): Promise<Uint8Array | null>
-  /** Writes a file atomically and durably. @throws SoukError `disk-full` */
+  /**
+   * Writes a file atomically and durably.
+   * @throws SoukError `disk-full`
+   */
   write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void>
   /** Yields every image with the time when it was last referenced. */
   list(): AsyncIterable<StoredImage>

@@ -13,43 +13,56 @@ import type { StoredImage } from './storage.ts'
 
 /** Interval at which image replication retries failed requests and disk writes. */
 const retryIntervalMs = 2_000
-/** How often to ask again for images that no live member had, because an operator may have restored the file. */
+/**
+ * How often to ask again for images that no live member had, because an operator may have restored the file.
+ */
 const retryAbsentIntervalMs = 600_000
 const listOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /**
- * How long to wait for missing images to be fetched after comparing image lists with a member that is being removed. Must
- * be shorter than the timeout of the request for that comparison.
+ * How long to wait for missing images to be fetched after comparing image lists with a member that is being
+ * removed. Must be shorter than the timeout of the request for that comparison.
  */
 const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
 /**
- * Minimum interval between checks of whether the images that no member has are still referenced. Each check scans the whole
- * catalog.
+ * Minimum interval between checks of whether the images that no member has are still referenced. Each check
+ * scans the whole catalog.
  */
 const reviewIntervalMs = 5_000
 const productsLoggedMax = 20
 
-/** How far a peer's image list has been read (`cursor`), and the list's end in its heartbeat when reading began. */
+/**
+ * How far a peer's image list has been read (`cursor`), and the list's end in its heartbeat when reading
+ * began.
+ */
 type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
 
-/** Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the backlog. */
+/**
+ * Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the
+ * backlog.
+ */
 export class ImageSync {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
   readonly #images: ImageService
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
-  /** The images to fetch. If one is queued again during its fetch, a "not found" result does not remove it. */
+  /**
+   * The images to fetch. If one is queued again during its fetch, a "not found" result does not remove it.
+   */
   readonly #wanted = new Map<ImageName, StoredImage>()
   /** Images that every live member has reported missing. */
   readonly #absent = new Map<ImageName, StoredImage>()
-  /** The last catalog version that was searched for image references. Null if the whole catalog must be searched. */
+  /**
+   * The last catalog version that was searched for image references. Null if the whole catalog must be
+   * searched.
+   */
   #scanned: CatalogVersion | null = null
   /** Counts installed snapshots, so that a running catalog scan can detect that the catalog was replaced. */
   #replacements = 0
   /**
-   * The catalog version at which the missing images (`#absent`) were last checked for references. Null if more have gone
-   * missing since.
+   * The catalog version at which the missing images (`#absent`) were last checked for references. Null if
+   * more have gone missing since.
    */
   #reviewed: CatalogVersion | null = null
   #reviewedAtMs = Number.NEGATIVE_INFINITY
@@ -107,8 +120,8 @@ export class ImageSync {
       wake()
     })
     catalogReplicator.changed.on(() => {
-      // Scan the new catalog version for images at once, so that a change that adds none never makes this node report that
-      // it is behind.
+      // Scan the new catalog version for images at once, so that a change that adds none never makes this
+      // node report that it is behind.
       if (this.#scanned === catalogReplicator.state().version - 1) this.#scanVersion(this.#scanned + 1)
       wake()
     })
@@ -168,8 +181,8 @@ export class ImageSync {
       throw new SoukError('conflict', 'the member is unreachable')
     await this.#inventory.checkFiles()
     await this.#list(member)
-    // Wait for the newly listed images to be fetched. Otherwise, under steady uploads, this node would always report a
-    // backlog after a comparison.
+    // Wait for the newly listed images to be fetched. Otherwise, under steady uploads, this node would always
+    // report a backlog after a comparison.
     this.#rounds.schedule()
     await this.#caughtUp.reached(this.#completeRounds + 1, catchUpTimeoutMs)
   }
@@ -208,7 +221,8 @@ export class ImageSync {
       const before = this.#listings.get(member)
       const request = { after: before?.cursor ?? null }
       const page = await rpc.request(member, imageListRpc, request, listOptions)
-      // Skip images unreferenced for longer than the retention, so that a peer that still has them can't restore them.
+      // Skip images unreferenced for longer than the retention, so that a peer that still has them can't
+      // restore them.
       const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
       for (const image of page.images)
         if (image.neededAtMs >= expiredBeforeMs || this.#absent.has(image.name)) this.#want(image)
@@ -217,7 +231,10 @@ export class ImageSync {
     }
   }
 
-  /** Queues the images that one catalog version references. Falls back to a full scan if the version is not retained. */
+  /**
+   * Queues the images that one catalog version references. Falls back to a full scan if the version is not
+   * retained.
+   */
   #scanVersion(version: CatalogVersion): void {
     const { clusterTime, stores } = this.#context
     const text = stores.shop.versions.text(version)
@@ -240,8 +257,8 @@ export class ImageSync {
   }
 
   /**
-   * Fetches the next batch of queued images concurrently. Returns true if at least one was stored or found missing on every
-   * live member.
+   * Fetches the next batch of queued images concurrently. Returns true if at least one was stored or found
+   * missing on every live member.
    */
   async #fetchWindow(): Promise<boolean> {
     const { clock } = this.#context
@@ -257,7 +274,9 @@ export class ImageSync {
     return transfers.length > 0
   }
 
-  /** Fetches a queued image and returns the bytes transferred. On failure, queues it again and returns null. */
+  /**
+   * Fetches a queued image and returns the bytes transferred. On failure, queues it again and returns null.
+   */
   async #fetch(image: StoredImage): Promise<number | null> {
     const { name, neededAtMs } = image
     if (!this.#inventory.has(name) && (await this.#images.readLocal(name)) !== null)
@@ -284,8 +303,8 @@ export class ImageSync {
   }
 
   /**
-   * Reviews the images that no live member has. If all members are up, forgets the unreferenced ones and logs a warning
-   * about the rest.
+   * Reviews the images that no live member has. If all members are up, forgets the unreferenced ones and logs
+   * a warning about the rest.
    */
   async #review(): Promise<void> {
     const { catalogReplicator, clock, logger, members } = this.#context

@@ -1,4 +1,7 @@
-/** Writes the table `invoice_totals`: running sums of the documents, without personal data. `month-report.ts` reads it. */
+/**
+ * Writes the table `invoice_totals`: running sums of the documents, without personal data. `month-report.ts`
+ * reads it.
+ */
 
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { sum } from '../quotes/rounding.ts'
@@ -27,7 +30,10 @@ function getShipping({ shipping, pricesIncludeTax, taxes }: Document, rate: stri
   return { net: line?.net ?? 0, gross: line === undefined ? 0 : line.net + line.tax }
 }
 
-/** Returns the credit notes that a reversal deducts. It prints all the shipping of its invoice, although they may have given some back. */
+/**
+ * Returns the credit notes that a reversal deducts. It prints all the shipping of its invoice, although they
+ * may have given some back.
+ */
 function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
   if (isReversal === undefined) return []
   const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
@@ -37,7 +43,10 @@ function listDeducted(connection: Connection, { isReversal, order, corrects }: D
     .map(({ json }) => JSON.parse(json) as Document)
 }
 
-/** Adds a document that is about to be stored to the sums. A rate with named taxes has a row for their `sum`, and one for each `part`. */
+/**
+ * Adds a document that is about to be stored to the sums. A rate with named taxes has a row for their `sum`,
+ * and one for each `part`.
+ */
 export function addToTotals(connection: Connection, document: Document): void {
   const { issuedAt, timeZone, destinationCountry, taxCountry, exemption, taxes } = document
   const key = [toPeriod(issuedAt), timeZone, classify(document), destinationCountry ?? '', taxCountry ?? '']

@@ -12,9 +12,15 @@ export const invoiceNumberLengthMax = 40
 /** Schema of the kinds of documents. */
 export const invoiceKindSchema = z.enum(['invoice', 'credit-note'])
 
-/** Schema of an invoice or credit note. Amounts outside `taxes` and `total` include tax only if `pricesIncludeTax`. */
+/**
+ * Schema of an invoice or credit note. Amounts outside `taxes` and `total` include tax only if
+ * `pricesIncludeTax`.
+ */
 export const invoiceSchema = z.object({
-  /** Such as `INV-000123` or `CN-000004`. After a restore or recovery it also names the series: `INV-3FA85F64-000001`. */
+  /**
+   * Such as `INV-000123` or `CN-000004`. After a restore or recovery it also names the series:
+   * `INV-3FA85F64-000001`.
+   */
   number: text(),
   /**
    * Absent in the documents of 1.0.0-rc.1. They must render as they did, so what was added since depends on
@@ -43,7 +49,10 @@ export const invoiceSchema = z.object({
   amountDue: z.int(),
   /** For an invoice with an amount due: it must be paid this many calendar days after an instant. */
   due: z.object({ from: text(), days: z.int() }).optional(),
-  /** For an invoice of an order with a payment method: that method, and the merchant's instructions if money is due. */
+  /**
+   * For an invoice of an order with a payment method: that method, and the merchant's instructions if money
+   * is due.
+   */
   payment: z
     .object({ method: text(), instructions: text(), account: bankAccountSchema.optional() })
     .optional(),
@@ -64,7 +73,10 @@ export const invoiceSchema = z.object({
   taxCountry: text().nullable(),
   /** Why the destination has no tax. */
   exemption: exemptionSchema.optional(),
-  /** Null if the order has no contact, or if it was erased. `recipient` is set if the goods went to another address. */
+  /**
+   * Null if the order has no contact, or if it was erased. `recipient` is set if the goods went to another
+   * address.
+   */
   buyer: billingAddressSchema
     .extend({ recipient: addressSchema.omit({ phone: true }).optional() })
     .nullable(),
@@ -72,7 +84,10 @@ export const invoiceSchema = z.object({
   erasure: z.literal('retained').optional(),
   currency: currencySchema,
   pricesIncludeTax: z.boolean(),
-  /** `amount` is after the line's share of the discount. In a credit note, a line with the quantity 0 is a price reduction. */
+  /**
+   * `amount` is after the line's share of the discount. In a credit note, a line with the quantity 0 is a
+   * price reduction.
+   */
   lines: z.array(
     z.object({
       title: text(),
@@ -90,14 +105,20 @@ export const invoiceSchema = z.object({
     .nullable(),
   /** The restocking fee that a credit note deducts. */
   fee: z.int().optional(),
-  /** What a credit note gives beyond its lines and shipping. It is negative if earlier credit notes gave part of their value. */
+  /**
+   * What a credit note gives beyond its lines and shipping. It is negative if earlier credit notes gave part
+   * of their value.
+   */
   adjustment: z.int(),
   taxes: z.array(taxLineSchema),
   total: z.int(),
 })
 /** An invoice or credit note. Amounts are in minor units, and are positive in a credit note too. */
 export type Invoice = z.infer<typeof invoiceSchema>
-/** An invoice before it has its number. The buyer's `email` is never shown: it only lets an erasure find the document. */
+/**
+ * An invoice before it has its number. The buyer's `email` is never shown: it only lets an erasure find the
+ * document.
+ */
 export type InvoiceDraft = Omit<Invoice, 'number'> & { email: string | null }
 
 /** Schema of a logo: its media type and its file. */

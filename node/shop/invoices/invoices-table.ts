@@ -16,7 +16,10 @@ export const invoiceEventTypes = ['invoice.issued'] as const
 
 /** The dot keeps `records.write`, which stores any JSON, from writing a row that the state machine trusts. */
 const numberingName = 'invoices.numbering'
-/** Hex digits of a timeline's id in a series. Two restores of one backup get the same series once in four billion times. */
+/**
+ * Hex digits of a timeline's id in a series. Two restores of one backup get the same series once in four
+ * billion times.
+ */
 const seriesDigits = 8
 /** A page ends at this size. It leaves room in one RPC response for the document that crosses the limit. */
 const pageSizeBytesMax = 1_000_000
@@ -46,7 +49,10 @@ function toInvoice({ json, buyer, is_erased: isErased }: Row): Invoice {
   }
 }
 
-/** Tables `invoices`, whose rows never change, `invoice_buyers`, which holds their personal data, and `invoice_logos`. */
+/**
+ * Tables `invoices`, whose rows never change, `invoice_buyers`, which holds their personal data, and
+ * `invoice_logos`.
+ */
 export class InvoiceTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
@@ -121,7 +127,10 @@ export class InvoiceTable {
     return this.#connection.all<InvoiceHead>(sql, order)
   }
 
-  /** Returns a page of documents by time of issue. @throws `invalid-request` for an unknown cursor */
+  /**
+   * Returns a page of documents by time of issue.
+   * @throws `invalid-request` for an unknown cursor
+   */
   page(query: InvoiceQuery): InvoicePage {
     const items: Invoice[] = []
     let sizeBytes = 0
@@ -135,7 +144,10 @@ export class InvoiceTable {
     return { items, next: null }
   }
 
-  /** Returns the ids of a page and of the document after it. The index is named, because SQLite has no statistics here. */
+  /**
+   * Returns the ids of a page and of the document after it. The index is named, because SQLite has no
+   * statistics here.
+   */
   #scan(query: InvoiceQuery): number[] {
     const { from = '', to = endOfTime, oldest = false, cursor, limit } = query
     const start =
@@ -233,7 +245,10 @@ export class InvoiceTable {
     return number
   }
 
-  /** Erases the buyer of an order's documents. Name and address stay until `deleteExpiredBuyers`, unless no retention is set. */
+  /**
+   * Erases the buyer of an order's documents. Name and address stay until `deleteExpiredBuyers`, unless no
+   * retention is set.
+   */
   eraseBuyers(order: OrderId): void {
     const isRetained = this.#rows.pricing.settings().value.invoiceRetentionYears > 0
     const sql = isRetained

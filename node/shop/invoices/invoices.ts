@@ -68,12 +68,18 @@ export class InvoiceService {
     log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
   }
 
-  /** Returns the document with this number, or null. @throws `no-primary` */
+  /**
+   * Returns the document with this number, or null.
+   * @throws `no-primary`
+   */
   async get(number: string): Promise<Invoice | null> {
     return await this.#context.log.query(getQuery, { number })
   }
 
-  /** Returns how documents are numbered, and the next numbers. @throws `no-primary` */
+  /**
+   * Returns how documents are numbered, and the next numbers.
+   * @throws `no-primary`
+   */
   async getNumbering(): Promise<NumberingState> {
     return await this.#context.log.query(numberingQuery, {})
   }
@@ -86,14 +92,20 @@ export class InvoiceService {
     return await this.#context.log.submit(setNumbering, { numbering, revision })
   }
 
-  /** Returns the logo that a document names. @throws `not-found`, `no-primary` */
+  /**
+   * Returns the logo that a document names.
+   * @throws `not-found`, `no-primary`
+   */
   async getLogo(hash: string): Promise<Logo> {
     const logo = await this.#context.log.query(logoQuery, { hash })
     if (logo === null) throw new SoukError('not-found', 'no document has this logo')
     return logo
   }
 
-  /** Returns a page of documents. @throws `no-primary`, or `invalid-request` for an unknown cursor */
+  /**
+   * Returns a page of documents.
+   * @throws `no-primary`, or `invalid-request` for an unknown cursor
+   */
   async list(wanted: InvoiceQuery): Promise<InvoicePage> {
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
@@ -107,7 +119,8 @@ export class InvoiceService {
   }
 
   /**
-   * Returns an order's invoice and credit notes, in the order of issue. A stale read needs no quorum, and may lack the newest.
+   * Returns an order's invoice and credit notes, in the order of issue. A stale read needs no quorum, and may
+   * lack the newest.
    * @throws `no-primary`
    */
   async listOfOrder(order: OrderId, { stale = false } = {}): Promise<InvoiceHead[]> {

@@ -1,4 +1,7 @@
-/** What a document keeps of the merchant's branding, so that a later change of the branding does not change it. */
+/**
+ * What a document keeps of the merchant's branding, so that a later change of the branding does not change
+ * it.
+ */
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
@@ -27,7 +30,10 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
   return brandSchema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? {}
 }
 
-/** Reads the letterhead from the settings `brand-defaults` and `brand`, which `http/` writes. The brand takes precedence. */
+/**
+ * Reads the letterhead from the settings `brand-defaults` and `brand`, which `http/` writes. The brand takes
+ * precedence.
+ */
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const [defaults, brand] = [readBrand(settings, 'brand-defaults'), readBrand(settings, 'brand')]
   const texts = Object.entries({ ...defaults.texts, ...brand.texts })

@@ -5,7 +5,8 @@ import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
 
-// total() is as exact as a JavaScript number. Unlike sum(), it can't overflow, whatever an earlier release has accepted.
+// total() is as exact as a JavaScript number. Unlike sum(), it can't overflow, whatever an earlier release
+// has accepted.
 const sumOf = (column: string, kind: string): string =>
   `total(${column}) FILTER (WHERE kind = '${kind}') AS ${kind}`
 const byKind = (column: string): string =>

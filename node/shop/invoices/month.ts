@@ -30,7 +30,10 @@ const rateShape = {
 }
 
 const amountsSchema = z.object({
-  /** Net amounts: of invoices, of credit notes, and of all documents that withdraw an invoice and issue it anew. */
+  /**
+   * Net amounts: of invoices, of credit notes, and of all documents that withdraw an invoice and issue it
+   * anew.
+   */
   sales: z.int(),
   refunds: z.int(),
   reissues: z.int(),
@@ -38,7 +41,10 @@ const amountsSchema = z.object({
   net: z.int(),
   tax: z.int(),
   gross: z.int(),
-  /** The parts of `net` and `gross` that are shipping. A document prints one, and the other is rounded for each document. */
+  /**
+   * The parts of `net` and `gross` that are shipping. A document prints one, and the other is rounded for
+   * each document.
+   */
   shippingNet: z.int(),
   shippingGross: z.int(),
 })

@@ -1,4 +1,7 @@
-/** Divides time into periods that each lie in one month in every time zone. It needs no time zone data, so a state machine may use it. */
+/**
+ * Divides time into periods that each lie in one month in every time zone. It needs no time zone data, so a
+ * state machine may use it.
+ */
 
 import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
 import { hourMs, minuteMs } from '../../util/durations.ts'
@@ -9,7 +12,10 @@ const offsetMsMax = 14 * hourMs
 /** Every time zone's offset is a multiple of this. */
 const quarterHourMs = 15 * minuteMs
 
-/** Returns an instant that stands for the period of `at`: its quarter of an hour near a month's end, and else the month's middle. */
+/**
+ * Returns an instant that stands for the period of `at`: its quarter of an hour near a month's end, and else
+ * the month's middle.
+ */
 export function toPeriod(at: string): string {
   const ms = parseInstant(at)
   const month = formatInstant(ms - offsetMsMax).slice(0, 7)

@@ -1,4 +1,7 @@
-/** How long documents keep the name and address of an erased customer: whole years from the end of the year of issue. */
+/**
+ * How long documents keep the name and address of an erased customer: whole years from the end of the year of
+ * issue.
+ */
 
 import { Temporal } from '../../util/temporal.ts'
 import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
@@ -8,7 +11,9 @@ type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>
 /** Sorts after every timestamp. */
 export const endOfTime = '~'
 
-/** Returns the last day (`YYYY-12-31`) on which a document keeps an erased buyer, or null if it keeps none. */
+/**
+ * Returns the last day (`YYYY-12-31`) on which a document keeps an erased buyer, or null if it keeps none.
+ */
 export function getRetainedUntil(issuedAt: string, settings: Retention): string | null {
   const { invoiceRetentionYears: years, timeZone } = settings
   const { year } = Temporal.Instant.from(issuedAt).toZonedDateTimeISO(timeZone)

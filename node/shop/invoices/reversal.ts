@@ -1,10 +1,16 @@
-/** The amounts of the credit note that withdraws an invoice. They follow from the documents alone, so its order may have changed. */
+/**
+ * The amounts of the credit note that withdraws an invoice. They follow from the documents alone, so its
+ * order may have changed.
+ */
 
 import { sum } from '../quotes/rounding.ts'
 import { sumGross, type TaxLine } from '../quotes/totals.ts'
 import type { Invoice } from './invoice.ts'
 
-/** Returns what is left of an invoice after its credit notes. `adjustment` deducts them from its lines and shipping. */
+/**
+ * Returns what is left of an invoice after its credit notes. `adjustment` deducts them from its lines and
+ * shipping.
+ */
 export function computeReversal(
   invoice: Invoice,
   creditNotes: readonly Invoice[],

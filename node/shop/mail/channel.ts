@@ -65,7 +65,10 @@ export class MailChannel implements Channel<MailResult> {
   readonly attemptsPerTick = 40 * mailReaders.length
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
-  /** Each kind has its own, so that orders never hold up a password reset, nor resets that others request for more than an hour. */
+  /**
+   * Each kind has its own, so that orders never hold up a password reset, nor resets that others request for
+   * more than an hour.
+   */
   readonly #limiters = {
     order: new MailLimiter(dayMs),
     account: new MailLimiter(hourMs),
@@ -109,7 +112,8 @@ export class MailChannel implements Channel<MailResult> {
   async prepare(reader: string, event: FeedEvent): Promise<Prepared<MailResult> | MailResult | 'skipped'> {
     const { composeMail, settings, logger } = this.#context
     const audience = toAudience(reader)
-    // The run's id is random, and a restored shop numbers its new events differently, so no other e-mail has this key.
+    // The run's id is random, and a restored shop numbers its new events differently, so no other e-mail has
+    // this key.
     const key = `${settings.read(mailRunSetting).value?.id} ${event.number} ${audience}`
     try {
       const mail = await composeMail(event, audience)

@@ -24,11 +24,16 @@ const sessionProblems: { readonly [status: number]: MailProblem } = { 421: 'conn
 const badRecipientStatuses: ReadonlySet<number> = new Set([501, 550, 551, 552, 553])
 /** The enhanced status codes (RFC 3463) for a bad address or mailbox. 5.1.7 and 5.1.8 concern the sender. */
 const badRecipientCode = /^5\.(1\.([0-46]|10)|2\.[0-2]|6\.7)$/
-/** Many servers report a refused sender, a missing login or a used-up quota only in their reply to the recipient. */
+/**
+ * Many servers report a refused sender, a missing login or a used-up quota only in their reply to the
+ * recipient.
+ */
 const blamesSender =
   /sender|sending|relay(?! recipient table)|authenticat|authoriz|\bauth\b|log ?in|spam|block|limit|verif/i
 
-/** Replaces the e-mail addresses in a reply, so that the delivery history and the log hold no personal data. */
+/**
+ * Replaces the e-mail addresses in a reply, so that the delivery history and the log hold no personal data.
+ */
 export function redactAddresses(text: string): string {
   return text.replaceAll(/\S+/g, (word) => (word.includes('@') ? '[address]' : word))
 }

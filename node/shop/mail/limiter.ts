@@ -4,13 +4,19 @@ import { toComparableEmail } from '../../util/email.ts'
 import { LruMap } from '../../util/lru.ts'
 import { defaultMailLimits, type MailSettings } from './mail.ts'
 
-/** The most mailboxes, and clients, that are counted, at about 300 bytes each. The default limits reach 4,800 in a day. */
+/**
+ * The most mailboxes, and clients, that are counted, at about 300 bytes each. The default limits reach 4,800
+ * in a day.
+ */
 const mailboxesMax = 50_000
 
 /** When each counted e-mail was sent, by its id, oldest first. */
 type SlidingLog = Map<string, number>
 
-/** Returns a key that is equal for the aliases of a mailbox, which differ in dots or after a `+`. It holds no address. */
+/**
+ * Returns a key that is equal for the aliases of a mailbox, which differ in dots or after a `+`. It holds no
+ * address.
+ */
 function toMailboxKey(address: string): string {
   const email = toComparableEmail(address)
   const at = email.lastIndexOf('@')
@@ -28,8 +34,9 @@ function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
 }
 
 /**
- * Limits e-mails that an anonymous client can cause for free: for each mailbox, and per hour in all. Beyond the hourly limit, as
- * many again are reserved for clients that have none among the counted ones, so that one client can't delay everybody else.
+ * Limits e-mails that an anonymous client can cause for free: for each mailbox, and per hour in all. Beyond
+ * the hourly limit, as many again are reserved for clients that have none among the counted ones, so that one
+ * client can't delay everybody else.
  */
 export class MailLimiter {
   readonly #mailboxWindowMs: number
@@ -42,7 +49,10 @@ export class MailLimiter {
     this.#mailboxWindowMs = mailboxWindowMs
   }
 
-  /** Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a limit. */
+  /**
+   * Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a
+   * limit.
+   */
   acquire(
     id: string,
     to: string,

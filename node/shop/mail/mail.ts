@@ -3,7 +3,10 @@ import { text } from '../../util/id-schemas.ts'
 import type { FeedEvent } from '../events/event.ts'
 import type { Setting } from '../settings/setting.ts'
 
-/** Who an e-mail is for. Each audience reads the event feed on its own, so one's failure never repeats the other's e-mail. */
+/**
+ * Who an e-mail is for. Each audience reads the event feed on its own, so one's failure never repeats the
+ * other's e-mail.
+ */
 export const audiences = ['customer', 'merchant'] as const
 /** Who an e-mail is for. */
 export type Audience = (typeof audiences)[number]
@@ -64,7 +67,10 @@ const mailSettingsSchema = z.object({
 /** The merchant's e-mail addresses and limits. */
 export type MailSettings = z.infer<typeof mailSettingsSchema>
 
-/** The setting that stores the merchant's e-mail addresses. The SMTP server is a flag, because its URL holds a password. */
+/**
+ * The setting that stores the merchant's e-mail addresses. The SMTP server is a flag, because its URL holds a
+ * password.
+ */
 export const mailSetting: Setting<MailSettings> = {
   name: 'mail',
   schema: mailSettingsSchema,

@@ -60,7 +60,10 @@ export class MailService {
     return this.#dispatcher.counts()
   }
 
-  /** Returns true if new events get their e-mails: at once, or as soon as the SMTP server works. It reads no other node. */
+  /**
+   * Returns true if new events get their e-mails: at once, or as soon as the SMTP server works. It reads no
+   * other node.
+   */
   isOn(): boolean {
     return this.#context.settings.read(mailRunSetting).value !== null
   }
@@ -111,7 +114,10 @@ export class MailService {
     return await this.#channel.sendTest(mail)
   }
 
-  /** Makes one attempt to send an e-mail from this node, and returns whether it was accepted. No queue or preview has it. */
+  /**
+   * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. No queue or
+   * preview has it.
+   */
   async sendOnce(mail: Mail): Promise<boolean> {
     const { problem, answer } = await this.#channel.sendOnce(mail)
     if (problem !== null) this.#context.logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
@@ -128,7 +134,8 @@ export class MailService {
 
   /**
    * Queues an e-mail again. It is rendered anew, so it goes to the order's current address.
-   * @throws SoukError `not-found`, `conflict` while e-mail is off, `no-primary`, `overloaded` or `outcome-unknown`.
+   * @throws SoukError `not-found`, `conflict` while e-mail is off, `no-primary`, `overloaded` or
+   * `outcome-unknown`.
    */
   async resend(event: number, audience: Audience): Promise<void> {
     const { log, rpc } = this.#context

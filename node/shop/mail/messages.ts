@@ -8,7 +8,10 @@ import type { FeedEvent } from '../events/event.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
-/** Requests whether a member has an SMTP server, its queues (none unless it is the primary), and its recent attempts. */
+/**
+ * Requests whether a member has an SMTP server, its queues (none unless it is the primary), and its recent
+ * attempts.
+ */
 export const mailReportRpc = rpc('mail-report', {
   request: z.object({}),
   response: z.object({
@@ -33,10 +36,15 @@ export const resendMailRpc = rpc('mail-resend', {
 /** Tells the primary that a member has a new SMTP client, so that it ends every backoff. */
 export const retryMailRpc = rpc('mail-retry', { request: z.object({}), response: z.object({}) })
 
-/** The most events in one response to the query `mail-events`, so that large orders fit in a network frame. */
+/**
+ * The most events in one response to the query `mail-events`, so that large orders fit in a network frame.
+ */
 export const eventsPerQuery = 10
 
-/** Defines the query for the events before a number that may have an e-mail, newest first. `next` is null at the start of the feed. */
+/**
+ * Defines the query for the events before a number that may have an e-mail, newest first. `next` is null at
+ * the start of the feed.
+ */
 export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
   return query('mail-events', {
     level: 1,

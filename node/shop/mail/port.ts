@@ -28,7 +28,10 @@ export type SmtpClient = {
 
 /** What the process injects into the mail module. */
 export type MailPorts = {
-  /** Returns the client of this node's SMTP server, or null without one. After a reload it returns a new client. */
+  /**
+   * Returns the client of this node's SMTP server, or null without one. After a reload it returns a new
+   * client.
+   */
   readonly smtp: () => SmtpClient | null
   /** The event types for which each audience may get an e-mail, as a filter for `matchesTypeFilter`. */
   readonly mailedEvents: { readonly [audience in Audience]: readonly string[] }

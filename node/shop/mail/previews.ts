@@ -16,7 +16,9 @@ const mailsPerPageMin = 15
 type Preview = { readonly event: FeedEvent; readonly audience: Audience; readonly mail: Mail }
 type Page<Item> = { readonly items: Item[]; readonly next: number | null }
 
-/** Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears. */
+/**
+ * Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears.
+ */
 export class MailPreviews {
   readonly #context: MailContext
   readonly #query: ReturnType<typeof defineMailEventsQuery>
@@ -27,7 +29,10 @@ export class MailPreviews {
     context.log.handleQuery(this.#query, ({ before, limit }) => this.#readLocal(before, limit))
   }
 
-  /** Returns the e-mails of the events before a number, newest first. `next` continues. @throws SoukError `no-primary` */
+  /**
+   * Returns the e-mails of the events before a number, newest first. `next` continues.
+   * @throws SoukError `no-primary`
+   */
   async list(before = Number.MAX_SAFE_INTEGER): Promise<Page<Preview>> {
     const items: Preview[] = []
     let next: number | null = before
@@ -48,7 +53,10 @@ export class MailPreviews {
     return { items, next }
   }
 
-  /** Returns one e-mail. @throws SoukError `not-found` if the event has none for the audience, or `no-primary`. */
+  /**
+   * Returns one e-mail.
+   * @throws SoukError `not-found` if the event has none for the audience, or `no-primary`.
+   */
   async get(number: number, audience: Audience): Promise<Preview> {
     const [event] = (await this.#read(number + 1, 1)).items
     const preview = event?.number === number ? await this.#render(event, audience) : null

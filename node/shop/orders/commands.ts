@@ -45,7 +45,8 @@ export const placeOrder = command('order.place', {
   result: placeResult,
   apply(rows: OrderRows, { intent }, position) {
     const outcome = applyOrderPlace(rows, intent, position)
-    // A free order without a parcel is complete at once, unless it takes what can run out: it must stay within the limits.
+    // A free order without a parcel is complete at once, unless it takes what can run out: it must stay
+    // within the limits.
     if (
       outcome.result.ok &&
       outcome.result.value.requiresShipping === false &&
@@ -58,8 +59,9 @@ export const placeOrder = command('order.place', {
 })
 
 /**
- * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is null if the
- * state machine finds no such item. With `wasSkipped`, the voters have skipped its placement, and no item is needed.
+ * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is
+ * null if the state machine finds no such item. With `wasSkipped`, the voters have skipped its placement, and
+ * no item is needed.
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,

@@ -18,7 +18,10 @@ const orderRequestSchema = z.object({
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
   client: clientIdSchema.optional(),
-  /** See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old value. */
+  /**
+   * See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old
+   * value.
+   */
   availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */
   isStockConfirmed: z.literal(true).optional(),

@@ -1,4 +1,7 @@
-/** The metadata of orders. What a shopper wrote is personal data. The keys that staff add are private, and are retained. */
+/**
+ * The metadata of orders. What a shopper wrote is personal data. The keys that staff add are private, and are
+ * retained.
+ */
 
 import { withMetadata } from '../../../crdt/lines.ts'
 import { mergeMetadata, type Metadata } from '../../util/metadata.ts'

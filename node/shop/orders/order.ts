@@ -91,10 +91,11 @@ export const unpaidLimitSchema = z.object({
 export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 
 /**
- * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the others by
- * their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and `to-ship` the rest.
- * `shipped-unpaid` has the orders that have shipped, and of which only the payment is open. `unresolved` has
- * those that are no longer open, but are disputed or overshipped, or have a repayment due.
+ * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid`
+ * divide the others by their balance. `awaiting-payment` has the unpaid ones that must be paid before they
+ * ship, and `to-ship` the rest. `shipped-unpaid` has the orders that have shipped, and of which only the
+ * payment is open. `unresolved` has those that are no longer open, but are disputed or overshipped, or have a
+ * repayment due.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -110,10 +111,11 @@ export const openOrdersSchema = z.enum([
 export type OpenOrders = z.infer<typeof openOrdersSchema>
 
 /**
- * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery. `disputed`: a
- * dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all its items are credited, or all
- * its money is to be refunded. `cancellation-requested`: the shopper wants to cancel it while it is being
- * packed. `overshipped`: a parcel has left with units that the order no longer had.
+ * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery.
+ * `disputed`: a dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all
+ * its items are credited, or all its money is to be refunded. `cancellation-requested`: the shopper wants to
+ * cancel it while it is being packed. `overshipped`: a parcel has left with units that the order no longer
+ * had.
  */
 export const holdSchema = z.enum([
   'restored',
@@ -158,11 +160,11 @@ const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
 
 const historyEntrySchema = z.object({
   /**
-   * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
-   * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
-   * staff withdraw or void is `refund-failed` by `admin`. `reopened` undoes a cancellation. A shipment is
-   * `shipped` if it leaves nothing to ship, `overshipped` if it has no unit that was to ship, and otherwise
-   * `partially-shipped`.
+   * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected
+   * contact. A refund at Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also
+   * fail after it was `refunded`. One that staff withdraw or void is `refund-failed` by `admin`. `reopened`
+   * undoes a cancellation. A shipment is `shipped` if it leaves nothing to ship, `overshipped` if it has no
+   * unit that was to ship, and otherwise `partially-shipped`.
    */
   status: z.enum([
     ...orderStatusSchema.options,
@@ -186,11 +188,19 @@ const historyEntrySchema = z.object({
   reference: text().optional(),
   /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
-  /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
+  /**
+   * What the entry takes off the amount owed. A cancellation has none, because it always credits all that
+   * remains.
+   */
   credit: creditSchema.optional(),
-  /** Whether the units that the entry credits went back into stock. If absent, those did that had not shipped. */
+  /**
+   * Whether the units that the entry credits went back into stock. If absent, those did that had not shipped.
+   */
   restock: z.boolean().optional(),
-  /** Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited first. */
+  /**
+   * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
+   * first.
+   */
   isReturn: z.literal(true).optional(),
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
@@ -245,25 +255,42 @@ export const orderRecordSchema = z.object({
   confirmBy: text().optional(),
   /** When the units that are to ship were first on a pick list, a packing slip or a carrier's file. */
   packedAt: text().optional(),
-  /** Set while the provider processes a delayed payment, such as a direct debit. The order does not expire meanwhile. */
+  /**
+   * Set while the provider processes a delayed payment, such as a direct debit. The order does not expire
+   * meanwhile.
+   */
   isPaymentProcessing: z.literal(true).optional(),
-  /** The log index of the last correction of the e-mail address. It voids the links that were issued before. */
+  /**
+   * The log index of the last correction of the e-mail address. It voids the links that were issued before.
+   */
   emailChangeIndex: z.int().optional(),
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
   /** While the order is in review: the revision through which its events were published. */
   publishedRevision: z.int().optional(),
-  /** The documents that were not issued, because the lost data may have had them. 0 is the invoice, and N the Nth credit note. */
+  /**
+   * The documents that were not issued, because the lost data may have had them. 0 is the invoice, and N the
+   * Nth credit note.
+   */
   withheldDocuments: z.array(z.int()).optional(),
-  /** How many documents the order had when it was reopened, or its invoice withdrawn. They add up to nothing, and the next one is an invoice again. */
+  /**
+   * How many documents the order had when it was reopened, or its invoice withdrawn. They add up to nothing,
+   * and the next one is an invoice again.
+   */
   voidedDocuments: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),
   reason: refusalReasonSchema.optional(),
-  /** For `price-changed` and `not-for-sale`: the old and new unit price per variant (`new` is null if not for sale). */
+  /**
+   * For `price-changed` and `not-for-sale`: the old and new unit price per variant (`new` is null if not for
+   * sale).
+   */
   changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: z.int().nullable() })).optional(),
-  /** For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each entry. */
+  /**
+   * For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each
+   * entry.
+   */
   soldTo: orderIdSchema.optional(),
   soldTags: z.record(text(), orderIdSchema).optional(),
   /** For `out-of-stock`. */
@@ -272,9 +299,13 @@ export const orderRecordSchema = z.object({
   discountRefusal: discountRefusalSchema.optional(),
   /** For `unpaid-limit`. */
   unpaidLimit: unpaidLimitSchema.optional(),
-  /** For `total-changed`: the total that the state machine computed. `total` is the one that the shopper saw. */
+  /**
+   * For `total-changed`: the total that the state machine computed. `total` is the one that the shopper saw.
+   */
   newTotal: z.int().optional(),
-  /** Set on a refused order whose request ended without that result, as with a 202. The shopper must be told. */
+  /**
+   * Set on a refused order whose request ended without that result, as with a 202. The shopper must be told.
+   */
   isRefusedLate: z.literal(true).optional(),
   /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
   isDeleted: z.literal(true).optional(),
@@ -289,7 +320,10 @@ export const orderRecordSchema = z.object({
   ...orderDetailsSchema.shape,
   /** Absent if no line has any. Read it with `withLineMetadata`. */
   lineMetadata: lineMetadataSchema.optional(),
-  /** Staff's values for keys of the shopper's `metadata`. They are erased with it. Read all with `getStaffMetadata`. */
+  /**
+   * Staff's values for keys of the shopper's `metadata`. They are erased with it. Read all with
+   * `getStaffMetadata`.
+   */
   editedMetadata: metadataSchema.optional(),
   /** The keys that staff added. */
   staffMetadata: metadataSchema.optional(),
@@ -301,7 +335,10 @@ export const orderRecordSchema = z.object({
 /** An order with its lines, status history and personal data. */
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
-/** Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not show. */
+/**
+ * Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not
+ * show.
+ */
 export function findReasonToKeep({ isPaymentProcessing, history }: OrderRecord) {
   if (isPaymentProcessing === true || history.some(({ status }) => status === 'paid'))
     return 'it has a payment'
@@ -334,15 +371,20 @@ export type OrderRequest = OrderDetails & {
   /** From `normalizeCode`. */
   discountCode?: string | undefined
   paymentMethod?: PaymentMethod | undefined
-  /** Applies without `paymentMethod`. It is not part of the request's hash, so a retry survives a change of settings. */
+  /**
+   * Applies without `paymentMethod`. It is not part of the request's hash, so a retry survives a change of
+   * settings.
+   */
   defaultPaymentMethod?: PaymentMethod | undefined
-  /** See `OrderTerms`. It is not part of the request's hash either, so a retry may come from another network. */
+  /**
+   * See `OrderTerms`. It is not part of the request's hash either, so a retry may come from another network.
+   */
   client?: string | undefined
 }
 
 /**
- * The result of a checkout. The order is `pending` if it did not commit within `--order-wait`. A refusal is a result, not
- * an error; the HTTP layer turns it into a 409. `cart` is set for `cart-changed`.
+ * The result of a checkout. The order is `pending` if it did not commit within `--order-wait`. A refusal is a
+ * result, not an error; the HTTP layer turns it into a 409. `cart` is set for `cart-changed`.
  */
 export type PlaceOrderResult = { order: OrderRecord; cart?: CartView | undefined }
 
@@ -354,8 +396,9 @@ export type CommittedPage = { items: OrderRecord[]; next: string | null }
 export type OrderPage = CommittedPage & { stale: boolean }
 
 /**
- * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by
- * `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and still have a `next`.
+ * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index,
+ * or by `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and
+ * still have a `next`.
  */
 export const orderPageQuerySchema = z.object({
   /** The orders that the user has placed. */
@@ -392,7 +435,10 @@ export const summaryQuerySchema = orderPageQuerySchema
 /** A query for the sales summary. */
 export type SummaryQuery = z.infer<typeof summaryQuerySchema>
 
-/** Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders, and less credits. */
+/**
+ * Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders, and less
+ * credits.
+ */
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
@@ -415,7 +461,9 @@ export const orderSummarySchema = z.object({
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>
 
-/** Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
+/**
+ * Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`.
+ */
 export const orderUpdateSchema = z.object({
   index: z.int().min(0),
   user: userIdSchema,
@@ -428,8 +476,8 @@ export const orderUpdateSchema = z.object({
 export type OrderUpdate = z.infer<typeof orderUpdateSchema>
 
 /**
- * The order fields with personal data. They are stored separately and kept out of command results and digests, so that they
- * can be erased.
+ * The order fields with personal data. They are stored separately and kept out of command results and
+ * digests, so that they can be erased.
  */
 const personalFields = [
   ...orderDetailFields,

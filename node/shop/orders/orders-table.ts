@@ -32,7 +32,10 @@ import { addToHour } from './reads/order-hours.ts'
 import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './reads/order-pages.ts'
 import { ReviewTable } from './review/review-table.ts'
 
-/** The events about an order. Their subject is its id, and their subject version is its revision: the length of its history. */
+/**
+ * The events about an order. Their subject is its id, and their subject version is its revision: the length
+ * of its history.
+ */
 export const orderEventTypes = [
   'order.placed',
   'order.refused',
@@ -136,7 +139,10 @@ export class OrderTable {
     return this.#meta.get('orders_digest', noOrders)
   }
 
-  /** Adds a stored order to the running digest and to the sums of its hour, or with a `sign` of -1 takes it out. */
+  /**
+   * Adds a stored order to the running digest and to the sums of its hour, or with a `sign` of -1 takes it
+   * out.
+   */
   #tally(order: OrderRecord, json: string, sign: 1 | -1): void {
     const before = this.state()
     const digest = new RunningDigest(before.digest)
@@ -168,7 +174,10 @@ export class OrderTable {
     this.#meta.setAtCommit('order_number', count)
   }
 
-  /** Returns an order. While a review is open, one that has not changed since the restore is in it, even if it is not listed. */
+  /**
+   * Returns an order. While a review is open, one that has not changed since the restore is in it, even if it
+   * is not listed.
+   */
   get(id: OrderId): OrderRecord | null {
     const row = this.#connection.one<OrderRow & { changed_index: LogIndex }>(
       `${selectOrder} WHERE o.id = ?`,
@@ -228,7 +237,9 @@ export class OrderTable {
     this.#connection.run(sql, id)
   }
 
-  /** Stores only an order's metadata. That does not count as a change, and does not list the order for review. */
+  /**
+   * Stores only an order's metadata. That does not count as a change, and does not list the order for review.
+   */
   setMetadata(order: OrderRecord): void {
     const { id, staffMetadata } = order
     const metadata = encodeMetadata(order)
@@ -258,7 +269,9 @@ export class OrderTable {
     this.#newest.invalidate()
   }
 
-  /** Appends an event about the order's current revision. In review it is `order.held`, on which nothing acts. */
+  /**
+   * Appends an event about the order's current revision. In review it is `order.held`, on which nothing acts.
+   */
   appendEvent(order: OrderRecord, step: Step): void {
     assert(step !== 'pending', 'a stored order is not pending')
     this.#appendEvent(isInReview(order) ? 'order.held' : `order.${step}`, order.id, order.history.length)
@@ -286,7 +299,10 @@ export class OrderTable {
     return row === undefined ? null : toHead(row)
   }
 
-  /** Returns a page of the orders placed under exactly this user id (not as a guest before login), in log order. */
+  /**
+   * Returns a page of the orders placed under exactly this user id (not as a guest before login), in log
+   * order.
+   */
   headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
     const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND log_index > ?
       ORDER BY log_index LIMIT ?`
@@ -294,8 +310,8 @@ export class OrderTable {
   }
 
   /**
-   * Returns the order that bought a cart entry, or null. No user is needed: an entry's id (`tag`) is unique across users,
-   * and stays the same when a guest's cart is merged into an account's.
+   * Returns the order that bought a cart entry, or null. No user is needed: an entry's id (`tag`) is unique
+   * across users, and stays the same when a guest's cart is merged into an account's.
    */
   soldTo(tag: Tag): OrderId | null {
     const sql = 'SELECT o.id FROM sold JOIN orders o USING (log_index) WHERE tag = ?'

@@ -65,18 +65,27 @@ import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex }
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
 
-/** Size of the cache of the last revision that listeners were told about per order. It prevents duplicate events. */
+/**
+ * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate
+ * events.
+ */
 const notifiedOrdersMax = 10_000
 
 /**
- * How long checkout holds the cart's lock while it proposes the order. A commit takes a few milliseconds, or about 100
- * during a failover. After this the order moves to the durable outbox and the lock is released.
+ * How long checkout holds the cart's lock while it proposes the order. A commit takes a few milliseconds, or
+ * about 100 during a failover. After this the order moves to the durable outbox and the lock is released.
  */
 const lockedProposeTimeoutMs = 500
-/** Timeout for committing an order that is expected to be refused. It can be long, because no cart lock is held. */
+/**
+ * Timeout for committing an order that is expected to be refused. It can be long, because no cart lock is
+ * held.
+ */
 const refusalTimeoutMs = 2_000
 
-/** Places, reads and changes orders. If placing fails, only `outcome-unknown` means that an order may still result. */
+/**
+ * Places, reads and changes orders. If placing fails, only `outcome-unknown` means that an order may still
+ * result.
+ */
 export class OrderService {
   readonly #context: OrderContext
   readonly #carts: CartService
@@ -134,7 +143,8 @@ export class OrderService {
 
   /** Notifies listeners once per revision of an order. */
   #notify(order: OrderRecord): void {
-    // Skip revisions that were already notified: a retried command returns its original, possibly outdated, result.
+    // Skip revisions that were already notified: a retried command returns its original, possibly outdated,
+    // result.
     if ((this.#notifiedRevisions.get(order.id) ?? 0) >= order.history.length) return
     this.#notifiedRevisions.set(order.id, order.history.length)
     this.#context.userEvents.emit(order.user, orderEvent(order))
@@ -158,8 +168,8 @@ export class OrderService {
 
   /**
    * Places an order for the user's cart, from any node. Idempotent per key.
-   * @throws `out-of-stock` with `shortages` if a variant was already sold out; `key-reused`, `too-large`, `no-home`,
-   * `no-primary`, `overloaded`, `outcome-unknown`
+   * @throws `out-of-stock` with `shortages` if a variant was already sold out; `key-reused`, `too-large`,
+   * `no-home`, `no-primary`, `overloaded`, `outcome-unknown`
    */
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const { nodeConfig, shop } = this.#context
@@ -180,7 +190,8 @@ export class OrderService {
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
-    // Flush the sale to disk, or a crash could bring the sold entries back. A full disk does not fail the order.
+    // Flush the sale to disk, or a crash could bring the sold entries back. A full disk does not fail the
+    // order.
     await this.#carts.sold.flush().catch((error: unknown) => {
       if (!isDiskFull(error)) rethrowAfterSideEffect('the order was sent to the log', error)
     })
@@ -218,7 +229,8 @@ export class OrderService {
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
     if (proposal === null || proposal.isRefusal || isRetry) {
       lock.release()
-      // Look for a committed order before proposing: this request may retry one that was placed before the cart changed.
+      // Look for a committed order before proposing: this request may retry one that was placed before the
+      // cart changed.
       const committed = await this.#reads.getCommitted(id, readTimeoutMs)
       if (committed !== null) return committed
       if (proposal === null)
@@ -236,7 +248,8 @@ export class OrderService {
       return await checkSoldOut(this.#context, intent, readTimeoutMs)
     }
 
-    // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for retries.
+    // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for
+    //    retries.
     const timeoutMs = Math.min(lockedProposeTimeoutMs, nodeConfig.orderWaitMs)
     let result: OrderResult
     try {
@@ -263,8 +276,8 @@ export class OrderService {
   }
 
   /**
-   * Records the result for the locked cart, and returns the change to replicate, if any. A failure to store a refusal is only
-   * logged, because it merely explains the refusal to the shopper.
+   * Records the result for the locked cart, and returns the change to replicate, if any. A failure to store a
+   * refusal is only logged, because it merely explains the refusal to the shopper.
    */
   async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
     const outcome = toOrderOutcome(order, tags)
@@ -273,7 +286,8 @@ export class OrderService {
       return null
     }
     try {
-      // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous prices.
+      // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous
+      // prices.
       using transaction = this.#carts.begin(intent.user)
       transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
       transaction.cart.document.recordOutcome(order.id, outcome)
@@ -286,7 +300,8 @@ export class OrderService {
   }
 
   /**
-   * Atomically records the intent in the locked cart and in the outbox, after its proposal failed with `cause`.
+   * Atomically records the intent in the locked cart and in the outbox, after its proposal failed with
+   * `cause`.
    * @throws `cause` if the log rejected the proposal
    */
   async #reserve(intent: OrderIntent, cause: unknown): Promise<Change | null> {
@@ -307,7 +322,10 @@ export class OrderService {
     }
   }
 
-  /** Passes one order's intents to the outbox and waits for the result. Returns a `pending` order at the deadline. */
+  /**
+   * Passes one order's intents to the outbox and waits for the result. Returns a `pending` order at the
+   * deadline.
+   */
   async #awaitOutbox(
     candidates: readonly OrderIntent[],
     request: OrderRequest,
@@ -322,19 +340,28 @@ export class OrderService {
     return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
   }
 
-  /** Returns the sales of at most two months, and counts the orders that need attention. @throws `no-primary` */
+  /**
+   * Returns the sales of at most two months, and counts the orders that need attention.
+   * @throws `no-primary`
+   */
   async summary(query: SummaryQuery): Promise<OrderSummary> {
     return await this.#reads.summary(query)
   }
 
-  /** Returns an order. With `user`, it also finds a pending order in that user's server set. @throws `not-found` */
+  /**
+   * Returns an order. With `user`, it also finds a pending order in that user's server set.
+   * @throws `not-found`
+   */
   async get(id: OrderId, user?: UserId): Promise<OrderReadResult> {
     const order = await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user)
     if (order === null) throw new SoukError('not-found', 'there is no such order')
     return order
   }
 
-  /** Returns a page of orders. If it filters only by user and perhaps status, the user's pending orders come first. */
+  /**
+   * Returns a page of orders. If it filters only by user and perhaps status, the user's pending orders come
+   * first.
+   */
   async list(query: OrderPageQuery): Promise<OrderPage> {
     return await this.#reads.list(query)
   }
@@ -376,7 +403,8 @@ export class OrderService {
 
   /**
    * Applies a transition to an order. Idempotent per `command` and per payment reference.
-   * @throws `precondition-failed` for another revision; `conflict`, with the order's `status`, if it is not allowed
+   * @throws `precondition-failed` for another revision; `conflict`, with the order's `status`, if it is not
+   * allowed
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
@@ -409,7 +437,10 @@ export class OrderService {
     await this.#context.log.submit(confirmOrder, { order: id })
   }
 
-  /** Ends a hold. Idempotent. @throws `not-found`, `no-primary` */
+  /**
+   * Ends a hold. Idempotent.
+   * @throws `not-found`, `no-primary`
+   */
   async releaseHold(id: OrderId, hold: HoldBody['hold']): Promise<void> {
     await this.#context.log.submit(releaseHold, { order: id, hold })
   }
@@ -419,31 +450,43 @@ export class OrderService {
     return await this.#addContact(await this.#context.log.submit(correctOrder, { order: id, ...correction }))
   }
 
-  /** Merges a patch into an order's metadata. @throws `not-found`, `precondition-failed`, `invalid-request` */
+  /**
+   * Merges a patch into an order's metadata.
+   * @throws `not-found`, `precondition-failed`, `invalid-request`
+   */
   async updateMetadata(body: MetadataBody): Promise<void> {
     await this.#context.log.submit(updateOrderMetadata, body)
   }
 
-  /** Deletes an order as spam. @throws `conflict` if it has a payment or an invoice, or has shipped */
+  /**
+   * Deletes an order as spam.
+   * @throws `conflict` if it has a payment or an invoice, or has shipped
+   */
   async delete(id: OrderId, by: string): Promise<void> {
     await this.#context.log.submit(deleteOrder, { order: id, by })
   }
 
   /**
-   * Issues an order's invoice unless it has one, and returns the numbers of all its documents. `shopName` is the seller if
-   * the checkout settings name none.
+   * Issues an order's invoice unless it has one, and returns the numbers of all its documents. `shopName` is
+   * the seller if the checkout settings name none.
    * @throws `not-found`, `conflict` if the order was never placed, `no-primary`, `outcome-unknown`
    */
   async issueInvoice(id: OrderId, shopName: string): Promise<string[]> {
     return await this.#context.log.submit(invoiceOrder, { order: id, shopName })
   }
 
-  /** Replaces an order's invoice, once, and returns the new number. @throws like `issueInvoice` */
+  /**
+   * Replaces an order's invoice, once, and returns the new number.
+   * @throws like `issueInvoice`
+   */
   async reissueInvoice(id: OrderId, invoice: string): Promise<string> {
     return await this.#context.log.submit(reissueOrderInvoice, { order: id, invoice })
   }
 
-  /** Adds the personal data that command results omit. If that read fails, the committed change is returned without it. */
+  /**
+   * Adds the personal data that command results omit. If that read fails, the committed change is returned
+   * without it.
+   */
   async #addContact(after: OrderRecord): Promise<OrderRecord> {
     try {
       return withContact(after, (await this.#reads.getCommitted(after.id)) ?? {})

@@ -4,9 +4,9 @@ import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 /**
- * Returns why a user may see and cancel an order, or null. `session`: the user has placed it, perhaps as a guest
- * who then logged in. `email`: it belongs to no account, and the user has verified the address that it names.
- * Anybody can type that address, so such an order must not fill in a form, or be offered for payment.
+ * Returns why a user may see and cancel an order, or null. `session`: the user has placed it, perhaps as a
+ * guest who then logged in. `email`: it belongs to no account, and the user has verified the address that it
+ * names. Anybody can type that address, so such an order must not fill in a form, or be offered for payment.
  */
 export function findAccess(
   { addresses, accounts }: Pick<OrderRows, 'addresses' | 'accounts'>,

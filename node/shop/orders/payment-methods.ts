@@ -21,7 +21,10 @@ const manualMethodSchema = z.object({
   instructions: text().max(instructionsLengthMax),
 })
 
-/** Schema of the manual payment methods. The state machine copies instructions into invoices, so never narrow it. */
+/**
+ * Schema of the manual payment methods. The state machine copies instructions into invoices, so never narrow
+ * it.
+ */
 const paymentSettingsSchema = z.object({
   /** Without `account`, the instructions name it, as in countries that have no IBAN. */
   bankTransfer: manualMethodSchema.extend({ account: bankAccountSchema.optional() }),
@@ -50,7 +53,9 @@ export function getTimeToPayMs(
   return method === 'on-delivery' || hours === null ? null : hours * hourMs
 }
 
-/** Returns the merchant's instructions for a method, and the account for a transfer. The provider has neither. */
+/**
+ * Returns the merchant's instructions for a method, and the account for a transfer. The provider has neither.
+ */
 export function getInstructions(
   { bankTransfer, onDelivery }: PaymentSettings,
   method: PaymentMethod,

@@ -1,11 +1,17 @@
-/** Converts between the shop's minor units and Stripe's, which differ from ISO 4217. See docs.stripe.com/currencies. */
+/**
+ * Converts between the shop's minor units and Stripe's, which differ from ISO 4217. See
+ * docs.stripe.com/currencies.
+ */
 
 import type { Currency } from '../../util/currencies.ts'
 
 const zeroDecimal = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const threeDecimal = new Set('BHD JOD KWD OMR TND'.split(' '))
 
-/** Returns the digits that Stripe has beyond the shop's. ISK and UGX have no minor unit, but two digits at Stripe. */
+/**
+ * Returns the digits that Stripe has beyond the shop's. ISK and UGX have no minor unit, but two digits at
+ * Stripe.
+ */
 function countExtraDigits({ code, digits }: Currency): number {
   return (zeroDecimal.has(code) ? 0 : threeDecimal.has(code) ? 3 : 2) - digits
 }
@@ -21,7 +27,10 @@ export function toStripeAmount(amount: number, currency: Currency): number | nul
   return Number.isSafeInteger(converted) && converted % step === 0 ? converted : null
 }
 
-/** Returns an amount of Stripe in the shop's minor units. A fraction, which only Stripe's dashboard can cause, is rounded up. */
+/**
+ * Returns an amount of Stripe in the shop's minor units. A fraction, which only Stripe's dashboard can cause,
+ * is rounded up.
+ */
 export function fromStripeAmount(amount: number, currency: Currency): number {
   return Math.ceil(shift(amount, -countExtraDigits(currency)))
 }
@@ -46,7 +55,10 @@ const chargesMin: { readonly [code: string]: number } = {
 /** The digits of the largest charge that every payment method takes, where they are not 8. */
 const chargeDigitsMax: { readonly [code: string]: number } = { COP: 10, IDR: 12, INR: 9 }
 
-/** Returns whether Stripe charges an amount in the shop's minor units. An account that settles in another currency may need more. */
+/**
+ * Returns whether Stripe charges an amount in the shop's minor units. An account that settles in another
+ * currency may need more.
+ */
 export function canChargeAtStripe(amount: number, currency: Currency): boolean {
   const units = toStripeAmount(amount, currency)
   const { code } = currency

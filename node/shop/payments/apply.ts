@@ -1,4 +1,7 @@
-/** Records what Stripe reports, and the refunds that staff request, in the same log entry as their effect on the order. */
+/**
+ * Records what Stripe reports, and the refunds that staff request, in the same log entry as their effect on
+ * the order.
+ */
 
 import { hash } from 'node:crypto'
 import type { EntryPosition } from '../../core/log/commands.ts'
@@ -75,8 +78,9 @@ export function store(tables: PaymentRows, record: StripeRecord, before: OrderRe
 }
 
 /**
- * Appends what Stripe reports to an order. Until the shop has caught up with Stripe after a restore, the lost data may have had
- * it, with its e-mail and document. An older order then returns to the review, even if staff have released it.
+ * Appends what Stripe reports to an order. Until the shop has caught up with Stripe after a restore, the lost
+ * data may have had it, with its e-mail and document. An older order then returns to the review, even if
+ * staff have released it.
  */
 export function appendReport(
   tables: PaymentRows,
@@ -117,7 +121,10 @@ export function mergeSession(
   return { ...record, sessionCount: sessionCount + 1, sessions: [...kept, added] }
 }
 
-/** Records a session's state, and its payment once. Returns whether it changed. A new open session must be wanted. */
+/**
+ * Records a session's state, and its payment once. Returns whether it changed. A new open session must be
+ * wanted.
+ */
 export function applySession(
   tables: PaymentRows,
   { order: id, session }: { order: OrderId; session: SessionReport },
@@ -210,7 +217,10 @@ export function applyRefunds(
   return store(tables, { ...record, refunds }, before)
 }
 
-/** Notes that the primary is about to send a refund to Stripe. Returns false if it was withdrawn, or its order is in review. */
+/**
+ * Notes that the primary is about to send a refund to Stripe. Returns false if it was withdrawn, or its order
+ * is in review.
+ */
 export function applyRefundSending(
   { stripe, orders }: PaymentRows,
   { order, payment, token }: { order: OrderId; payment: string; token: string },
@@ -255,7 +265,9 @@ export function applyRefundWithdrawal(
   return store(tables, { ...record, refunds }, before)
 }
 
-/** Derives a refund's token from its reference. A position in the history would be used again after a restore. */
+/**
+ * Derives a refund's token from its reference. A position in the history would be used again after a restore.
+ */
 function toTokenPrefix(reference: string): string {
   return `${hash('sha256', reference).slice(0, 16)}-`
 }
@@ -305,8 +317,8 @@ function repeatRequest(
 }
 
 /**
- * Credits the order, and requests as much of the refund as Stripe can return. The rest, which was paid in another way, stays
- * due. Idempotent per reference.
+ * Credits the order, and requests as much of the refund as Stripe can return. The rest, which was paid in
+ * another way, stays due. Idempotent per reference.
  */
 export function applyRefundRequest(
   tables: PaymentRows,

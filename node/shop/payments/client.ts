@@ -28,7 +28,10 @@ const requestsMax = 100
 const logIntervalMs = 60_000
 /** The failures that concern every request. Any success ends them. */
 const generalFailures: ReadonlySet<Failure> = new Set(['unreachable', 'server-error', 'unauthorized'])
-/** How long a general failure is reported. The primary would have met it again by then. Others are reported for a day. */
+/**
+ * How long a general failure is reported. The primary would have met it again by then. Others are reported
+ * for a day.
+ */
 const generalFailureMs = 10 * 60_000
 
 /** The requests that would harm the cluster that has replaced this one. The others need no permit. */
@@ -64,7 +67,10 @@ export class StripeClient {
     return this.#gateway
   }
 
-  /** Makes one request. @throws `overloaded`, or the gateway's error */
+  /**
+   * Makes one request.
+   * @throws `overloaded`, or the gateway's error
+   */
   async request<T>(operation: Operation, send: (gateway: StripeGateway) => Promise<T>): Promise<T> {
     const { metrics } = this.#context
     if (this.#requests >= requestsMax) throw overloaded('too many requests are waiting for Stripe')
@@ -86,7 +92,10 @@ export class StripeClient {
     }
   }
 
-  /** Verifies a webhook. @throws `invalid-request` */
+  /**
+   * Verifies a webhook.
+   * @throws `invalid-request`
+   */
   async verify(body: Uint8Array, signature: string): Promise<Notice | null> {
     const { clock } = this.#context
     try {

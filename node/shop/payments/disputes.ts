@@ -40,7 +40,10 @@ function planChargeback(
     : null
 }
 
-/** Records the states of disputes with their chargebacks, and holds the order unless all are won. Returns whether anything changed. */
+/**
+ * Records the states of disputes with their chargebacks, and holds the order unless all are won. Returns
+ * whether anything changed.
+ */
 export function applyDisputes(
   tables: PaymentRows,
   { order: id, disputes }: { order: OrderId; disputes: Dispute[] },

@@ -67,12 +67,18 @@ export class PaymentMethodService {
     ]
   }
 
-  /** Returns whether a purchase can be ordered: it is free, a method can take it, or the shop has none and collects money itself. */
+  /**
+   * Returns whether a purchase can be ordered: it is free, a method can take it, or the shop has none and
+   * collects money itself.
+   */
   isPayable(purchase: Purchase): boolean {
     return purchase.total === 0 || this.listMethods(purchase).length > 0 || this.listMethods().length === 0
   }
 
-  /** Returns an order's method. An order that was placed without one is paid online if the shop has a provider. */
+  /**
+   * Returns an order's method. An order that was placed without one is paid online if the shop has a
+   * provider.
+   */
   getMethod({ paymentMethod }: OrderRecord): PaymentMethod | null {
     return paymentMethod ?? (this.hasProvider ? 'online' : null)
   }
@@ -84,8 +90,9 @@ export class PaymentMethodService {
   }
 
   /**
-   * Returns the ways to pay for an order, its own method first. An order by transfer can also be paid online. The reverse is
-   * not offered, because a transfer would miss the deadline of an online payment, unless the provider can't take what is due.
+   * Returns the ways to pay for an order, its own method first. An order by transfer can also be paid online.
+   * The reverse is not offered, because a transfer would miss the deadline of an online payment, unless the
+   * provider can't take what is due.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const own = this.getMethod(order)

@@ -1,4 +1,6 @@
-/** What the shop knows of an order at Stripe, and of the connection. Amounts are in the shop's minor units. */
+/**
+ * What the shop knows of an order at Stripe, and of the connection. Amounts are in the shop's minor units.
+ */
 
 import { z } from 'zod'
 import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
@@ -28,7 +30,10 @@ export type SessionReport = z.infer<typeof sessionReportSchema>
 const sessionSchema = sessionReportSchema.extend({
   /** In cluster time. */
   createdMs: z.int(),
-  /** Whether its refunds were listed after it was paid. Until then, the event of a refund may have found no order. */
+  /**
+   * Whether its refunds were listed after it was paid. Until then, the event of a refund may have found no
+   * order.
+   */
   hasListedRefunds: z.boolean(),
 })
 /** A recorded Checkout session. */
@@ -40,7 +45,10 @@ const outcomeSchema = z.enum(['pending', 'succeeded', 'failed'])
 export const refundReportSchema = z.object({
   /** Null if Stripe has not created the refund. */
   id: stripeIdSchema.nullable(),
-  /** Identifies its request among those of the payment, in the idempotency key and the metadata. Null if there is none. */
+  /**
+   * Identifies its request among those of the payment, in the idempotency key and the metadata. Null if there
+   * is none.
+   */
   token: text().max(100).nullable(),
   amount: z.int().min(1),
   status: outcomeSchema,
@@ -58,7 +66,9 @@ const refundSchema = refundReportSchema.extend({
    * another.
    */
   recorded: outcomeSchema.nullable(),
-  /** The index of the request in the order's history, and all that it asked for. Null if the history has none. */
+  /**
+   * The index of the request in the order's history, and all that it asked for. Null if the history has none.
+   */
   request: z.object({ entry: z.int(), total: z.int() }).nullable(),
   /** Set before the primary first asks Stripe to create it. From then on Stripe may have it. */
   isSent: z.literal(true).optional(),
@@ -108,7 +118,10 @@ const ranks = {
   won: 2,
 }
 
-/** Returns whether a session, refund or dispute has advanced. A status never goes back, so the order of reports does not matter. */
+/**
+ * Returns whether a session, refund or dispute has advanced. A status never goes back, so the order of
+ * reports does not matter.
+ */
 export function isLater(status: keyof typeof ranks, than: keyof typeof ranks): boolean {
   return ranks[status] > ranks[than]
 }
@@ -123,7 +136,10 @@ export function isPending({ status }: Refund): boolean {
   return status === 'requested' || status === 'pending'
 }
 
-/** Returns whether Stripe can't have a refund. In review, only the original shop may have sent it, and Stripe then reports that. */
+/**
+ * Returns whether Stripe can't have a refund. In review, only the original shop may have sent it, and Stripe
+ * then reports that.
+ */
 export function canWithdraw({ status, isSent }: Refund, order: OrderRecord): boolean {
   return status === 'requested' && (isSent !== true || isInReview(order))
 }
@@ -151,7 +167,10 @@ export function listRefundable({
   })
 }
 
-/** Returns whether an order has a payment through Stripe. All other payments are recorded by staff or an API key. */
+/**
+ * Returns whether an order has a payment through Stripe. All other payments are recorded by staff or an API
+ * key.
+ */
 export function isPaidAtStripe({ history }: OrderRecord): boolean {
   return history.some(
     ({ status, by, exchange }) => status === 'paid' && by === 'system' && exchange === undefined,

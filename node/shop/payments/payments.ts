@@ -40,12 +40,17 @@ const refundWait = { count: 10, ms: 200 }
 /** Matches the id of a refund at Stripe. */
 const refundIdPattern = /^(re|pyr)_\w+$/
 
-/** Stripe accepts an `expires_at` from 30 minutes to a day ahead. The margin is for the request's delay and the clocks. */
+/**
+ * Stripe accepts an `expires_at` from 30 minutes to a day ahead. The margin is for the request's delay and
+ * the clocks.
+ */
 const sessionLifetimeMs = { min: 31 * 60_000, max: dayMs - 5 * 60_000 }
 /** The earliest expiry is rounded up to this, so that a retry usually has the same idempotency key. */
 const expiryStepMs = 2 * 60_000
 
-/** Returns the `expires_at` that is closest to an order's deadline, or none if that is a day or more ahead. */
+/**
+ * Returns the `expires_at` that is closest to an order's deadline, or none if that is a day or more ahead.
+ */
 function computeSessionExpiry(payBy: string | null, nowMs: number): number | undefined {
   const payByMs = payBy === null ? Infinity : parseInstant(payBy)
   if (payByMs > nowMs + sessionLifetimeMs.max) return undefined
@@ -141,9 +146,10 @@ export class StripeService {
   }
 
   /**
-   * Returns the URL of an order's Checkout session, which is in the log by then. An order has one open session at a time.
-   * Returns null if nothing is due, or a payment is processing.
-   * @throws `overloaded` or `conflict` with `failure` if Stripe fails; `conflict` after the deadline; `no-primary`
+   * Returns the URL of an order's Checkout session, which is in the log by then. An order has one open
+   * session at a time. Returns null if nothing is due, or a payment is processing.
+   * @throws `overloaded` or `conflict` with `failure` if Stripe fails; `conflict` after the deadline;
+   * `no-primary`
    */
   async startCheckout(id: OrderId, page: CheckoutPage): Promise<string | null> {
     for (let round = 0; round < roundsMax; round += 1) {
@@ -183,7 +189,8 @@ export class StripeService {
       // The cluster's clocks may be wrong. The primary ends the session at the order's deadline anyway.
       if (getFailure(error) === 'rejected' && expiry !== undefined) return create(undefined)
       if (getFailure(error) !== 'server-error') throw error
-      // Stripe repeats a 500 for a day. A session that it may have created is harmless, because nobody gets its URL.
+      // Stripe repeats a 500 for a day. A session that it may have created is harmless, because nobody gets
+      // its URL.
       return create(expiry, `-${Math.floor(clock.wallMs() / 1_000)}`)
     })
     return (await this.#reconciler.recordSession(state, session)) ? session.url : null
@@ -212,21 +219,26 @@ export class StripeService {
 
   /**
    * Verifies a webhook, and records the current state of what it names. Any error makes Stripe send it again.
-   * @throws `invalid-request` for a wrong signature, `not-found` without a key, `conflict`, `overloaded`, `no-primary`
+   * @throws `invalid-request` for a wrong signature, `not-found` without a key, `conflict`, `overloaded`,
+   * `no-primary`
    */
   async receiveWebhook(body: Uint8Array, signature: string): Promise<void> {
     const notice = await this.#client.verify(body, signature)
     if (notice !== null) await this.#reconciler.handle(notice)
   }
 
-  /** Returns an order's sessions and refunds, or null if there is no such order. @throws `no-primary` */
+  /**
+   * Returns an order's sessions and refunds, or null if there is no such order.
+   * @throws `no-primary`
+   */
   async find(order: OrderId): Promise<StripeRecord | null> {
     return (await this.#reconciler.read({ order }))?.record ?? null
   }
 
   /**
-   * Refunds an order. If it was paid through Stripe, the refund is requested there unless `isManual`. Any other refund is
-   * only recorded, but that of an exchange needs `isManual`, because its money may have come through Stripe. Idempotent per reference, and throws like `OrderService.change`.
+   * Refunds an order. If it was paid through Stripe, the refund is requested there unless `isManual`. Any
+   * other refund is only recorded, but that of an exchange needs `isManual`, because its money may have come
+   * through Stripe. Idempotent per reference, and throws like `OrderService.change`.
    */
   async refund(
     id: OrderId,
@@ -270,17 +282,25 @@ export class StripeService {
     return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})
   }
 
-  /** Withdraws an order's queued refunds. @throws `conflict` if Stripe may have them all, `not-found`, `no-primary` */
+  /**
+   * Withdraws an order's queued refunds.
+   * @throws `conflict` if Stripe may have them all, `not-found`, `no-primary`
+   */
   async withdrawRefunds(order: OrderId, by: string): Promise<void> {
     await this.#context.log.submit(withdrawRefunds, { order, by })
   }
 
-  /** Takes a payment without an order off the list. Idempotent. @throws `not-found`, `no-primary` */
+  /**
+   * Takes a payment without an order off the list. Idempotent.
+   * @throws `not-found`, `no-primary`
+   */
   async settleUnmatched(payment: string, by: string): Promise<void> {
     await this.#context.log.submit(settleUnmatched, { payment, by })
   }
 
-  /** Waits up to two seconds for Stripe's response to an order's refunds, so that the next page can show it. */
+  /**
+   * Waits up to two seconds for Stripe's response to an order's refunds, so that the next page can show it.
+   */
   async awaitRefunds(id: OrderId): Promise<void> {
     for (let count = 0; count < refundWait.count; count += 1) {
       const record = await this.find(id).catch(ignoreExpected)
@@ -289,7 +309,10 @@ export class StripeService {
     }
   }
 
-  /** Returns the state of Stripe in the whole cluster. It takes under a second, and makes no request to Stripe. */
+  /**
+   * Returns the state of Stripe in the whole cluster. It takes under a second, and makes no request to
+   * Stripe.
+   */
   async status(): Promise<StripeStatus> {
     const { log, rpc, failureDetector } = this.#context
     const own = this.#client.connection()

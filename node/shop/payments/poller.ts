@@ -25,13 +25,22 @@ const intervalMs = { min: 5_000, max: 5 * 60_000 }
 /** An order or the events are checked again after this fraction of the time since they last changed. */
 const intervalShare = 0.1
 const eventsIntervalMinMs = 60_000
-/** Stripe may list an event some time after its creation, so each pass starts this long before the newest known one. */
+/**
+ * Stripe may list an event some time after its creation, so each pass starts this long before the newest
+ * known one.
+ */
 const eventsOverlapSeconds = 300
 
-/** A pass through Stripe's events, newest first. `queue` is the rest of the current page. After a failure, it is repeated. */
+/**
+ * A pass through Stripe's events, newest first. `queue` is the rest of the current page. After a failure, it
+ * is repeated.
+ */
 type Pass = { cursor: string | null; newestSeconds: number; queue: Notice[]; hasFailed: boolean }
 
-/** While this node is the primary, makes requested refunds, and asks Stripe for everything that a webhook would tell. */
+/**
+ * While this node is the primary, makes requested refunds, and asks Stripe for everything that a webhook
+ * would tell.
+ */
 export class StripePoller {
   readonly #context: PaymentContext
   readonly #client: StripeClient
@@ -116,7 +125,10 @@ export class StripePoller {
     }
   }
 
-  /** Takes one step of a pass. It finds disputes, refunds that were made or failed at Stripe, and payments that a restore lost. */
+  /**
+   * Takes one step of a pass. It finds disputes, refunds that were made or failed at Stripe, and payments
+   * that a restore lost.
+   */
   async #readEvents(): Promise<void> {
     if (!this.#isActive()) return
     const { clock, clusterTime, log, shop } = this.#context
@@ -156,7 +168,10 @@ export class StripePoller {
     }
   }
 
-  /** Returns a notice for each payment without an order, because a restored cart or a retry may have placed that since. */
+  /**
+   * Returns a notice for each payment without an order, because a restored cart or a retry may have placed
+   * that since.
+   */
   #listUnmatched(): Notice[] {
     const { shopId: shop } = this.#reconciler
     const payments = this.#context.shop.unmatched.list(listedMax)
@@ -169,7 +184,8 @@ export class StripePoller {
       if (!this.#isNews(queue[0]!)) continue
       asked += 1
       await this.#reconciler.handle(queue[0]!).catch((error: unknown) => {
-        // An event that fails must not block those behind it. The next pass finds it again, unless Stripe has lost its object.
+        // An event that fails must not block those behind it. The next pass finds it again, unless Stripe has
+        // lost its object.
         if (!isSoukError(error)) throw error
         if (getFailure(error) !== 'missing') pass.hasFailed = true
       })

@@ -32,7 +32,10 @@ export type RemoteSession = SessionReport & { readonly url: string | null }
 /** What a refund is created from. */
 export type NewRefund = { readonly payment: string; readonly amount: number; readonly token: string }
 
-/** An event of Stripe. It says what to ask about, or has a status that only advances, so events can be lost, repeated and reordered. */
+/**
+ * An event of Stripe. It says what to ask about, or has a status that only advances, so events can be lost,
+ * repeated and reordered.
+ */
 export type Notice =
   | { readonly kind: 'session'; readonly id: string; readonly shop: string; readonly order: string }
   | {
@@ -65,7 +68,10 @@ export interface StripeGateway {
   /** Returns all refunds of a payment, oldest first. */
   listRefunds(payment: string): Promise<RefundReport[]>
   listDisputes(payment: string): Promise<Dispute[]>
-  /** Returns the events of completed or paid sessions, of refunds and of disputes. Stripe keeps them for 30 days. */
+  /**
+   * Returns the events of completed or paid sessions, of refunds and of disputes. Stripe keeps them for 30
+   * days.
+   */
   listNotices(sinceSeconds: number, cursor: string | null): Promise<NoticePage>
   /** Checks a webhook's signature. Returns null for an event that does not concern a shop. */
   verifyWebhook(body: Uint8Array, signature: string): Promise<Notice | null>

@@ -28,7 +28,10 @@ function toFailure({ id, token, amount }: Refund, failure: string): RefundReport
   return { id, token, amount, status: 'failed', failure }
 }
 
-/** Brings the log and Stripe into agreement about an order. Every step is idempotent, so any node may run it at any time. */
+/**
+ * Brings the log and Stripe into agreement about an order. Every step is idempotent, so any node may run it
+ * at any time.
+ */
 export class Reconciler {
   readonly #context: PaymentContext
   readonly #client: StripeClient
@@ -50,7 +53,10 @@ export class Reconciler {
     return await this.#context.log.query(orderStateQuery, key)
   }
 
-  /** Does all that is left to do for an order. Only the primary calls it, so that refunds rarely meet at Stripe. */
+  /**
+   * Does all that is left to do for an order. Only the primary calls it, so that refunds rarely meet at
+   * Stripe.
+   */
   async reconcile(order: OrderId): Promise<void> {
     const state = await this.read({ order })
     if (state === null) return
@@ -105,7 +111,10 @@ export class Reconciler {
     await this.#recordDisputes(state, disputes)
   }
 
-  /** Records a session's state, after expiring it if the order no longer needs it. Returns its URL if it stays open. */
+  /**
+   * Records a session's state, after expiring it if the order no longer needs it. Returns its URL if it stays
+   * open.
+   */
   async checkSession(state: OrderState, session: Session): Promise<string | null> {
     const { id } = session
     let remote = await this.#fetchSession(session)
@@ -124,7 +133,8 @@ export class Reconciler {
     try {
       return await this.#client.request('session', (stripe) => stripe.getSession(id))
     } catch (error) {
-      // The shop has moved to another account. If the old key returns, the session's event still records a payment.
+      // The shop has moved to another account. If the old key returns, the session's event still records a
+      // payment.
       const isOver = status === 'open' && this.#context.clusterTime.nowMs() - createdMs > sessionLifetimeMs
       if (isOver && getFailure(error) === 'missing') return expired
       throw error
@@ -146,7 +156,8 @@ export class Reconciler {
       const failures = pending.map((refund) => toFailure(refund, 'the payment was made in test mode'))
       return await this.#recordRefunds(state, payment, failures)
     }
-    // Stripe forgets an idempotency key after a day. The metadata of the existing refunds prevents a second one after that.
+    // Stripe forgets an idempotency key after a day. The metadata of the existing refunds prevents a second
+    // one after that.
     const existing = await this.#pullRefunds(state, payment)
     for (const refund of pending) {
       const isMade = refund.id !== null || existing.some(({ token }) => token === refund.token)

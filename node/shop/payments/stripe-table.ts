@@ -11,7 +11,10 @@ export type PaymentRows = OrderRows & { readonly stripe: StripeTable; readonly u
 /** What this module's services depend on. */
 export type PaymentContext = Core<PaymentRows>
 
-/** Tables `stripe_orders`, with one record per order, and `stripe_payments`, which finds the order of a payment. */
+/**
+ * Tables `stripe_orders`, with one record per order, and `stripe_payments`, which finds the order of a
+ * payment.
+ */
 export class StripeTable {
   readonly #connection: Connection
   readonly #meta: Meta
@@ -21,7 +24,10 @@ export class StripeTable {
     this.#meta = meta
   }
 
-  /** Returns the log index of the last order change before a restore, until the primary has read all of Stripe's events since. */
+  /**
+   * Returns the log index of the last order change before a restore, until the primary has read all of
+   * Stripe's events since.
+   */
   catchUpIndex(): LogIndex | null {
     return this.#meta.get<LogIndex | null>('stripe_catch_up_index', null)
   }

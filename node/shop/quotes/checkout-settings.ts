@@ -1,4 +1,7 @@
-/** The settings by which the state machine prices orders. They are the body of a command, so never widen a schema. */
+/**
+ * The settings by which the state machine prices orders. They are the body of a command, so never widen a
+ * schema.
+ */
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
@@ -28,7 +31,10 @@ export const checkoutSettingsSchema = z.object({
   pricesIncludeTax: z.boolean(),
   /** With a seller, an order gets its invoice when it is paid or shipped. */
   seller: sellerSchema.nullable(),
-  /** An order by bank transfer, or without a method, is canceled after this time without any payment. Null keeps it open. */
+  /**
+   * An order by bank transfer, or without a method, is canceled after this time without any payment. Null
+   * keeps it open.
+   */
   payWithinHours: z.int().min(1).max(payWithinHoursMax).nullable(),
   /** The same for an order that is paid online. */
   payOnlineWithinMinutes: z
@@ -44,12 +50,20 @@ export const checkoutSettingsSchema = z.object({
   unpaidCodeUsesMax: unpaidLimitSchema,
   /** How long an invoice keeps the name and address of an erased customer. */
   invoiceRetentionYears: z.int().min(0).max(30),
-  /** Without any rate, shipping is free and goes to every country. The checkout lists the methods in this order. */
+  /**
+   * Without any rate, shipping is free and goes to every country. The checkout lists the methods in this
+   * order.
+   */
   shippingRates: z.array(shippingRateSchema).max(shippingRatesMax),
   taxRates: z.array(taxRateSchema).max(taxRatesMax),
-  /** For a shop in the EU: whose rates consumers in other member states pay. Null until the merchant has decided. */
+  /**
+   * For a shop in the EU: whose rates consumers in other member states pay. Null until the merchant has
+   * decided.
+   */
   euVat: z.enum(['home', 'destination']).nullable(),
-  /** Describes the imported tax rates by postal code, which are stored separately. It changes only with them. */
+  /**
+   * Describes the imported tax rates by postal code, which are stored separately. It changes only with them.
+   */
   postalRates: postalRatesSummarySchema.nullable(),
 })
 /** The shop's location, seller, shipping rates and tax rates. */

@@ -7,16 +7,25 @@ import { z } from 'zod'
 import { allocate, scale, sum } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, type TaxLine, type Totals } from './totals.ts'
 
-/** Schema of a credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include tax only if prices do. */
+/**
+ * Schema of a credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include
+ * tax only if prices do.
+ */
 export const creditSchema = z.object({
-  /** `line` is the index of an order line, and `amount` is the value of the units. With the quantity 0, it is a price reduction. */
+  /**
+   * `line` is the index of an order line, and `amount` is the value of the units. With the quantity 0, it is
+   * a price reduction.
+   */
   lines: z.array(z.object({ line: z.int(), quantity: z.int(), amount: z.int() })),
   /** What is credited of the shipping, or null. `shippingShares` divides it like the order's `shipping`. */
   shipping: z.int().nullable(),
   shippingShares: z.array(z.int()).optional(),
   /** The part of the lines and shipping that the shop keeps. */
   fee: z.int().optional(),
-  /** The part of `taxes` that names nothing. It is negative where the lines or the shipping take over an earlier such amount. */
+  /**
+   * The part of `taxes` that names nothing. It is negative where the lines or the shipping take over an
+   * earlier such amount.
+   */
   unassigned: z.array(taxLineSchema).optional(),
   taxes: z.array(taxLineSchema),
   total: z.int(),
@@ -93,7 +102,10 @@ function takePart(amounts: Amounts, gross: number): Amounts {
   return rows.map((row, rate) => allocate(shares[rate]!, row))
 }
 
-/** Takes `wanted` from `available`. What is not there at its own rate, and a `further` amount, come from what is left at all rates. */
+/**
+ * Takes `wanted` from `available`. What is not there at its own rate, and a `further` amount, come from what
+ * is left at all rates.
+ */
 function takeLike(available: Amounts, wanted: Amounts, further = 0): Amounts {
   const fitting = combine(wanted, available, Math.min)
   return add(fitting, takePart(subtract(available, fitting), sumAll(wanted) - sumAll(fitting) + further))
@@ -170,9 +182,10 @@ function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean)
 }
 
 /**
- * Computes a credit as the difference between what was kept before and after it. An amount that names nothing is booked in
- * proportion to what is owed at each rate. If a later return needs its place at one rate, it moves to the others, so it shortens
- * no return while anything is owed. No rate is ever credited more than it was charged, so credits for everything sum to the order.
+ * Computes a credit as the difference between what was kept before and after it. An amount that names nothing
+ * is booked in proportion to what is owed at each rate. If a later return needs its place at one rate, it
+ * moves to the others, so it shortens no return while anything is owed. No rate is ever credited more than it
+ * was charged, so credits for everything sum to the order.
  */
 export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
   const { quantities, reductions = [], shipping } = request

@@ -1,6 +1,7 @@
 /**
- * Stores an imported table of tax rates by postal code, which may have one for each ZIP code of the United States. It is one
- * text with a sorted line for each rate, so a node replicates it without parsing it, and finds a rate by binary search.
+ * Stores an imported table of tax rates by postal code, which may have one for each ZIP code of the United
+ * States. It is one text with a sorted line for each rate, so a node replicates it without parsing it, and
+ * finds a rate by binary search.
  */
 
 import { z } from 'zod'
@@ -20,7 +21,10 @@ export const postalRatesSummarySchema = z.object({
 
 const shippingRules = taxRateSchema.shape.shipping.options
 
-/** Returns a rate's line. Only a rate with a postal code and without an exemption has one, and its texts have no tab or line break. */
+/**
+ * Returns a rate's line. Only a rate with a postal code and without an exemption has one, and its texts have
+ * no tab or line break.
+ */
 export function toPostalLine(rate: TaxRate): string {
   const { country, postalPrefix, region, city, taxClass, parts = [] } = rate
   const names = parts.flatMap(({ name, rate: percent, skipsShipping }) =>
@@ -54,7 +58,10 @@ function parseLine(line: string): TaxRate | [] {
   return parsed.data ?? []
 }
 
-/** Returns up to `limit` rates whose lines begin with `start`: a country code, a postal code, and a tab unless longer codes count too. */
+/**
+ * Returns up to `limit` rates whose lines begin with `start`: a country code, a postal code, and a tab unless
+ * longer codes count too.
+ */
 export function findPostalRates(table: string, start: string, limit = 100): TaxRate[] {
   const endOfLine = (at: number): number => (table.indexOf('\n', at) + 1 || table.length + 1) - 1
   let [low, high] = [0, table.length]

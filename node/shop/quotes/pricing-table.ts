@@ -44,12 +44,17 @@ function pickAttributes(variant: Attributes): Attributes {
 
 const defaultAttributes = pickAttributes(variantDefaults)
 
-/** The checkout settings, a row of `settings`, and the variant attributes that they refer to. Every node has both. */
+/**
+ * The checkout settings, a row of `settings`, and the variant attributes that they refer to. Every node has
+ * both.
+ */
 export class PricingTable {
   readonly #appendEvent: AppendEvent<typeof pricingEventTypes>
   readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
-  /** The parsed settings, and the newest revision of any setting when they were last compared with their row. */
+  /**
+   * The parsed settings, and the newest revision of any setting when they were last compared with their row.
+   */
   #cached: {
     readonly newestIndex: LogIndex
     readonly settings: SettingValue<CheckoutSettings>
@@ -107,8 +112,8 @@ export class PricingTable {
   }
 
   /**
-   * Returns whether an order that moves to another address keeps its tax. The rates may have changed since its quote, so within
-   * a region it is enough that both addresses have the same tax now.
+   * Returns whether an order that moves to another address keeps its tax. The rates may have changed since
+   * its quote, so within a region it is enough that both addresses have the same tax now.
    */
   isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
@@ -124,7 +129,10 @@ export class PricingTable {
     return now === describe(placed) || (isSameRegion && now === describeAt(from))
   }
 
-  /** Returns what an order's shipping method now costs to a destination, before a free-shipping code. Null if it does not go there. */
+  /**
+   * Returns what an order's shipping method now costs to a destination, before a free-shipping code. Null if
+   * it does not go there.
+   */
   findShippingPrice(lines: readonly PricedLine[], placed: Quote, destination: Destination): number | null {
     const discount = { id: 0, code: '', value: { type: 'amount', amount: placed.discount } } as const
     const { shippingOptions } = this.quote(lines, { destination, discount })

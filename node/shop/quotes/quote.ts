@@ -43,14 +43,20 @@ export type PricingAttributes = {
   readonly taxClass: string | null
 }
 
-/** A line to price. `unitPrice` is in minor units. With `isPriceFinal`, the tax of the shop's location never comes off it. */
+/**
+ * A line to price. `unitPrice` is in minor units. With `isPriceFinal`, the tax of the shop's location never
+ * comes off it.
+ */
 export type QuoteLine = PricingAttributes & {
   readonly unitPrice: number
   readonly quantity: number
   readonly isPriceFinal?: boolean | undefined
 }
 
-/** What the shopper has chosen. Without a country, the destination is the shop's location. Without `shippingMethod`, the first applies. */
+/**
+ * What the shopper has chosen. Without a country, the destination is the shop's location. Without
+ * `shippingMethod`, the first applies.
+ */
 export type QuoteChoices = {
   readonly destination?: Destination | undefined
   readonly shippingMethod?: string | undefined
@@ -64,11 +70,13 @@ export type QuoteResult = {
   readonly quote: Quote
   readonly shippingOptions: readonly ShippingOption[]
   /**
-   * Why the order can't be placed: no rate covers it (`no-rate`, and the quote has no shipping), or the chosen method
-   * does not (`other-method`, and the quote has the first).
+   * Why the order can't be placed: no rate covers it (`no-rate`, and the quote has no shipping), or the
+   * chosen method does not (`other-method`, and the quote has the first).
    */
   readonly shippingProblem: 'no-rate' | 'other-method' | null
-  /** By how much the subtotal must grow for shipping to be free. Null if it is free already, or will not be. */
+  /**
+   * By how much the subtotal must grow for shipping to be free. Null if it is free already, or will not be.
+   */
   readonly missingForFreeShipping: number | null
 }
 
@@ -79,7 +87,10 @@ function addDiscount(value: number, reduction: Reduction | undefined): number {
   return Math.ceil((value * wholePercent) / (wholePercent - parsePercent(reduction.percent)))
 }
 
-/** Applies a free-shipping code. Without limits of its own, it pays for the cheapest delivery within the shop's country. */
+/**
+ * Applies a free-shipping code. Without limits of its own, it pays for the cheapest delivery within the
+ * shop's country.
+ */
 function waive(
   options: readonly ShippingOption[],
   code: FreeShipping,
@@ -95,7 +106,9 @@ function waive(
   return options.map((option) => (isWaived(option) ? { ...option, price: 0 } : option))
 }
 
-/** Returns the taxes of a quote's lines and shipping at a destination, and the unit prices that apply there. */
+/**
+ * Returns the taxes of a quote's lines and shipping at a destination, and the unit prices that apply there.
+ */
 function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: TaxRules) {
   const tax = findTax(rules, destination)
   const standard = tax.rates.get(null)
@@ -135,7 +148,10 @@ function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: 
   return { lines: taxed, shippingRate, names, facts }
 }
 
-/** Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at the shop's location. */
+/**
+ * Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at
+ * the shop's location.
+ */
 export function priceLines(
   lines: readonly QuoteLine[],
   destination: Destination,
@@ -155,7 +171,10 @@ export function priceLines(
   return { ...totals, shippingMethod, ...taxed.facts }
 }
 
-/** Prices lines for a destination, with shipping, tax and discount. The conditions of shipping rates use the catalog's prices. */
+/**
+ * Prices lines for a destination, with shipping, tax and discount. The conditions of shipping rates use the
+ * catalog's prices.
+ */
 export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules: TaxRules): QuoteResult {
   const { settings } = rules
   const { discount, shippingMethod: wanted } = choices

@@ -70,7 +70,9 @@ export class QuoteService {
     return this.#context.shop.pricing.measurement(variant)
   }
 
-  /** Returns the tax rate of a class at the shop's own location, as a percentage. Null is the standard class. */
+  /**
+   * Returns the tax rate of a class at the shop's own location, as a percentage. Null is the standard class.
+   */
   homeTaxRate(taxClass: string | null): string {
     const home = homeTaxes.getOrInsertComputed(this.taxRules(), (rules) =>
       findTax(rules, getHome(rules.settings)),
@@ -84,9 +86,10 @@ export class QuoteService {
   }
 
   /**
-   * Replaces the checkout settings, and returns the new revision. `revision` is a precondition. `postalRates` replaces
-   * the imported tax rates, and `settings.postalRates` must then describe them.
-   * @throws `invalid-request` with `errors` by field, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
+   * Replaces the checkout settings, and returns the new revision. `revision` is a precondition. `postalRates`
+   * replaces the imported tax rates, and `settings.postalRates` must then describe them.
+   * @throws `invalid-request` with `errors` by field, `precondition-failed`, `too-large`, `no-primary`,
+   * `outcome-unknown`
    */
   async configure(settings: CheckoutSettings, revision?: number, postalRates?: string): Promise<number> {
     requireValid(findSettingsErrors(settings))
@@ -99,7 +102,10 @@ export class QuoteService {
     return next
   }
 
-  /** Returns the countries to which a cart can be ordered, or null for all: the shop ships everywhere, or nothing is shipped. */
+  /**
+   * Returns the countries to which a cart can be ordered, or null for all: the shop ships everywhere, or
+   * nothing is shipped.
+   */
   listCountries(cart: CartView): string[] | null {
     const countries = listShippingCountries(this.#context.shop.pricing.settings().value)
     return countries !== null && this.requiresShipping(cart) ? countries : null
@@ -115,7 +121,10 @@ export class QuoteService {
     return items.some(({ variant }) => this.#context.shop.pricing.requiresShipping(variant))
   }
 
-  /** Changes the newest settings, calling `change` again after a conflict. Throws like `configure`, and what `change` throws. */
+  /**
+   * Changes the newest settings, calling `change` again after a conflict. Throws like `configure`, and what
+   * `change` throws.
+   */
   async update(change: (newest: CheckoutSettings) => CheckoutSettings, postalRates?: string): Promise<void> {
     await this.#settings.readModifyWrite(
       () => this.settings(),
@@ -123,12 +132,18 @@ export class QuoteService {
     )
   }
 
-  /** Prices a cart without a code. With no choices, it estimates the first shipping method to the shop's own location. */
+  /**
+   * Prices a cart without a code. With no choices, it estimates the first shipping method to the shop's own
+   * location.
+   */
   estimate(cart: CartView, choices: Omit<QuoteChoices, 'discount'> = {}): CartQuote {
     return this.#price(cart, choices, undefined, null)
   }
 
-  /** Prices a cart. @throws `no-primary` if there is a code and no voter responds */
+  /**
+   * Prices a cart.
+   * @throws `no-primary` if there is a code and no voter responds
+   */
   async quote(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<CartQuote> {
     if (discountCode === undefined) return this.estimate(cart, choices)
     const found = await this.#discounts.check(discountCode, cart.total, cart.user)

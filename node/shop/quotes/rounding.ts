@@ -32,8 +32,8 @@ export function scale(amount: number, numerator: number, denominator: number): n
 }
 
 /**
- * Splits an amount in proportion to the weights, by the largest remainder method. The earlier of equal remainders comes
- * first. Unless the amount is 0, a weight must be positive.
+ * Splits an amount in proportion to the weights, by the largest remainder method. The earlier of equal
+ * remainders comes first. Unless the amount is 0, a weight must be positive.
  */
 export function allocate(amount: number, weights: readonly number[]): number[] {
   if (amount === 0) return weights.map(() => 0)

@@ -30,12 +30,15 @@ export const shippingOptionSchema = z.object({
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
 
 /**
- * Schema of a shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null conditions do
- * not apply. Subtotals are after the discount.
+ * Schema of a shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null
+ * conditions do not apply. Subtotals are after the discount.
  */
 export const shippingRateSchema = shippingOptionSchema.extend({
   countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
-  /** In the countries of these places, the rate covers only them. There it replaces the method's less specific rates. */
+  /**
+   * In the countries of these places, the rate covers only them. There it replaces the method's less specific
+   * rates.
+   */
   only: placesSchema,
   /** The places that the rate does not cover. */
   except: placesSchema,
@@ -56,7 +59,10 @@ export function isLimitedIn({ only = [] }: ShippingRate, country: string | undef
   return only.some((place) => place.country === country)
 }
 
-/** Returns the rates for a destination: of each method those for the most specific place, in the merchant's order of methods. */
+/**
+ * Returns the rates for a destination: of each method those for the most specific place, in the merchant's
+ * order of methods.
+ */
 export function findShippingRates(rates: readonly ShippingRate[], destination: Destination): ShippingRate[] {
   const { country = '' } = destination
   const ranked = rates
@@ -92,7 +98,10 @@ function covers(rate: ShippingRate, weightGrams: number, subtotal: number): bool
   )
 }
 
-/** Returns the options that the rates of a destination give a cart. Of two ranges of postal codes that overlap, the earlier wins. */
+/**
+ * Returns the options that the rates of a destination give a cart. Of two ranges of postal codes that
+ * overlap, the earlier wins.
+ */
 export function listShippingOptions(
   rates: readonly ShippingRate[],
   weightGrams: number,

@@ -26,18 +26,26 @@ export const taxRateSchema = z.object({
   country: countryOrOthersSchema,
   region: regionSchema.nullable(),
   postalPrefix: postalPrefixSchema.nullable(),
-  /** Beside a postal code, it only chooses among the rates of that code, because shoppers spell cities in many ways. */
+  /**
+   * Beside a postal code, it only chooses among the rates of that code, because shoppers spell cities in many
+   * ways.
+   */
   city: text().min(1).max(100).optional(),
   /** Null for the standard class. */
   taxClass: taxClassSchema.nullable(),
   rate: percentSchema,
   /** The named taxes whose rates sum to `rate`. Each is rounded and shown separately. */
   parts: z.array(taxPartSchema).min(1).max(taxPartsMax, 'a place has at most 4 taxes').optional(),
-  /** How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class decides. */
+  /**
+   * How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class
+   * decides.
+   */
   shipping: z.enum(['taxed', 'untaxed', 'goods']),
   /** For a standard rate of 0: why there is no tax. */
   exemption: exemptionSchema.optional(),
-  /** For a standard rate of 0: whether the tax of the shop's own location comes off prices that include it. */
+  /**
+   * For a standard rate of 0: whether the tax of the shop's own location comes off prices that include it.
+   */
   deductsHomeTax: z.boolean().optional(),
   /** Set while the rate is scheduled. On this day in the shop's time zone, it replaces the current one. */
   firstDay: z.iso
@@ -50,7 +58,9 @@ export const taxRateSchema = z.object({
 /** The tax rate of one class of goods at a destination. */
 export type TaxRate = z.infer<typeof taxRateSchema>
 
-/** Returns a city's name without what differs between its usual spellings: capitals, spaces and punctuation. */
+/**
+ * Returns a city's name without what differs between its usual spellings: capitals, spaces and punctuation.
+ */
 export function foldCity(city = ''): string {
   // Newer Unicode versions add capitals, but not among these Latin, Greek and Cyrillic letters.
   return city.replace(/[ .'’-]/g, '').replace(/[A-Z\u00C0-\u052F]+/g, (letters) => letters.toLowerCase())

@@ -13,7 +13,9 @@ export type TaxRules = { readonly settings: CheckoutSettings; readonly postalRat
 export type DestinationTax = {
   /** The country whose tax it is. */
   readonly country: string | null
-  /** The rate of each tax class that has one. Null is the standard class, whose rate the others fall back to. */
+  /**
+   * The rate of each tax class that has one. Null is the standard class, whose rate the others fall back to.
+   */
   readonly rates: ReadonlyMap<string | null, TaxRate>
 }
 
@@ -30,7 +32,10 @@ export function listCountryRates(
   return groups.get(country ?? '') ?? []
 }
 
-/** Returns the most specific rate of each class in a country. A place at 0% is exempt from the classes' rates for larger places. */
+/**
+ * Returns the most specific rate of each class in a country. A place at 0% is exempt from the classes' rates
+ * for larger places.
+ */
 function matchRates(rules: TaxRules, country: string | undefined, destination: Destination) {
   const { settings, postalRates } = rules
   const [prefixes, city] = [listPostalPrefixes(destination), foldCity(destination.city)]
@@ -54,7 +59,10 @@ function matchRates(rules: TaxRules, country: string | undefined, destination: D
   return new Map(matching.filter((match) => match.rank >= rankMin).map(({ rate }) => [rate.taxClass, rate]))
 }
 
-/** Returns the member state whose VAT a shop in another one must consider. Without a rate, Monaco counts as France (Directive 2006/112, article 7). */
+/**
+ * Returns the member state whose VAT a shop in another one must consider. Without a rate, Monaco counts as
+ * France (Directive 2006/112, article 7).
+ */
 export function findOtherMemberState(settings: CheckoutSettings, country: string | undefined): string | null {
   const member =
     country === 'MC' && listCountryRates(settings, country).length === 0 ? 'FR' : (country ?? null)
@@ -63,8 +71,9 @@ export function findOtherMemberState(settings: CheckoutSettings, country: string
 }
 
 /**
- * Returns the tax at a destination. Within the EU, the shop's own rates apply if the merchant chose them, and wherever a member
- * state has none (Directive 2006/112, article 59c). A territory with a rate of 0, such as the Canary Islands, stays exempt.
+ * Returns the tax at a destination. Within the EU, the shop's own rates apply if the merchant chose them, and
+ * wherever a member state has none (Directive 2006/112, article 59c). A territory with a rate of 0, such as
+ * the Canary Islands, stays exempt.
  */
 export function findTax(rules: TaxRules, destination: Destination): DestinationTax {
   const { settings } = rules

@@ -10,13 +10,19 @@ export const taxLineSchema = z.object({
   rate: text(),
   net: z.int(),
   tax: z.int(),
-  /** The named taxes, such as GST and PST, whose rates and amounts sum to `rate` and `tax`. Absent for one unnamed tax. */
+  /**
+   * The named taxes, such as GST and PST, whose rates and amounts sum to `rate` and `tax`. Absent for one
+   * unnamed tax.
+   */
   parts: z.array(z.object({ name: text(), rate: text(), tax: z.int() })).optional(),
 })
 /** The net amount that is taxed at one rate, and its tax. */
 export type TaxLine = z.infer<typeof taxLineSchema>
 
-/** Schema of the totals of an order. Amounts outside `taxes` and `total` include tax only if `pricesIncludeTax`. */
+/**
+ * Schema of the totals of an order. Amounts outside `taxes` and `total` include tax only if
+ * `pricesIncludeTax`.
+ */
 export const totalsSchema = z.object({
   pricesIncludeTax: z.boolean(),
   /** `amount` is the unit price times the quantity, and `discount` is the line's share of the discount. */
@@ -77,8 +83,9 @@ function sumByRate(amounts: readonly Taxable[]): Taxable[] {
 }
 
 /**
- * Returns the tax at each rate, in the order in which the rates first occur. It rounds once for each rate, or for each of its
- * named taxes. On net prices, a named tax that is part of several rates is rounded once for all of them, as invoices show it.
+ * Returns the tax at each rate, in the order in which the rates first occur. It rounds once for each rate, or
+ * for each of its named taxes. On net prices, a named tax that is part of several rates is rounded once for
+ * all of them, as invoices show it.
  */
 export function computeTaxes(
   amounts: readonly Taxable[],
@@ -112,7 +119,10 @@ export function computeDiscount(subtotal: number, reduction: Reduction | undefin
   return scale(subtotal, parsePercent(reduction.percent), wholePercent)
 }
 
-/** Splits shipping over the rates of the shipped goods. Goods that cost nothing count by their price before the discount, or else by units. */
+/**
+ * Splits shipping over the rates of the shipped goods. Goods that cost nothing count by their price before
+ * the discount, or else by units.
+ */
 function splitShipping(price: number, lines: Totals['lines']): Taxable[] {
   const weigh = (getWeight: (line: Totals['lines'][number]) => number): Taxable[] =>
     sumByRate(lines.map((line) => ({ rate: line.rate, amount: getWeight(line) })))
@@ -151,7 +161,10 @@ export function computeTotals(input: TotalsInput): Totals {
   return { pricesIncludeTax, lines, subtotal, discount, shipping, taxes, total: sumGross(taxes) }
 }
 
-/** Splits the tax at each rate over its lines and its part of the shipping, by their amounts after the discount. */
+/**
+ * Splits the tax at each rate over its lines and its part of the shipping, by their amounts after the
+ * discount.
+ */
 export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: number[]; shipping: number } {
   const parts = [
     ...lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
@@ -167,7 +180,10 @@ export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: numb
 
 type NamedTax = { name: string; rate: string; net: number; tax: number }
 
-/** Sums the taxes by name and rate, so GST is one entry although it is part of several rates. An unnamed tax has the name ''. */
+/**
+ * Sums the taxes by name and rate, so GST is one entry although it is part of several rates. An unnamed tax
+ * has the name ''.
+ */
 export function listNamedTaxes(taxes: readonly TaxLine[]): NamedTax[] {
   const parts = taxes.flatMap(({ rate, net, tax, parts: named = [{ name: '', rate, tax }] }) =>
     named.map((part) => ({ ...part, net })),

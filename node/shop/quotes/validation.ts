@@ -70,7 +70,10 @@ function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<Fi
   }
 }
 
-/** Returns the places for which a rate is the most specific one: its whole countries, and the parts of the others. */
+/**
+ * Returns the places for which a rate is the most specific one: its whole countries, and the parts of the
+ * others.
+ */
 function listAreas(rate: ShippingRate): string[] {
   const parts = (rate.only ?? []).map(({ country, region, postalCodes }) =>
     [country, region, postalCodes].filter(Boolean).join(' '),
@@ -154,7 +157,10 @@ function findTimeZone(name: string): string | null {
   }
 }
 
-/** Returns the errors of normalized settings. The state machine does not call it, because time zones and regions change. */
+/**
+ * Returns the errors of normalized settings. The state machine does not call it, because time zones and
+ * regions change.
+ */
 export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
   const { error } = checkoutSettingsSchema.safeParse(settings)
   if (error !== undefined) return toFieldErrors(error)
@@ -209,7 +215,10 @@ function withStart(rate: TaxRate, timeZone: string | null): TaxRate {
   return { ...rate, startsAt: start.toString({ fractionalSecondDigits: 3 }) }
 }
 
-/** Returns settings in the spelling that orders are compared with. What it can't read stays, for `findSettingsErrors`. */
+/**
+ * Returns settings in the spelling that orders are compared with. What it can't read stays, for
+ * `findSettingsErrors`.
+ */
 export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings {
   const country = settings.country?.toUpperCase() || null
   const timeZone = findTimeZone(settings.timeZone)

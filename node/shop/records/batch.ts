@@ -139,7 +139,10 @@ export class Batch {
     this.#conditions.set(id === undefined ? kind : `${kind}/${id}`, condition)
   }
 
-  /** Returns the body of the batch's command. @throws `too-large` */
+  /**
+   * Returns the body of the batch's command.
+   * @throws `too-large`
+   */
   toCommand(): RecordsWrite {
     const pending = [...this.#pending.values()]
     const changes = pending.map((one) => this.#encode(one))

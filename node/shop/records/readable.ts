@@ -10,7 +10,9 @@ function listRejected(issue: z.core.$ZodIssue): Path[] {
   return [...issue.input.keys().drop(Number(issue.maximum))].map((index) => [...issue.path, index])
 }
 
-/** Returns `value` without the parts at `paths`. A path to a missing field rejects the object that lacks it. */
+/**
+ * Returns `value` without the parts at `paths`. A path to a missing field rejects the object that lacks it.
+ */
 function omit(value: unknown, paths: readonly Path[]): unknown {
   if (paths.length === 0) return value
   if (paths.some(([key]) => key === undefined || !Object.hasOwn(value as object, key))) return undefined
@@ -22,8 +24,8 @@ function omit(value: unknown, paths: readonly Path[]): unknown {
 }
 
 /**
- * Parses JSON without the smallest parts that `schema` rejects: a field if it is optional, or else the item of a list that
- * has it. Returns undefined if nothing is left.
+ * Parses JSON without the smallest parts that `schema` rejects: a field if it is optional, or else the item
+ * of a list that has it. Returns undefined if nothing is left.
  */
 export function parseReadable<Value>(schema: z.ZodType<Value>, value: unknown): Value | undefined {
   if (value === undefined) return undefined

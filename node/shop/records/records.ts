@@ -80,7 +80,9 @@ export class RecordService {
     return this.#getReplica(kind).list() as readonly Summary[]
   }
 
-  /** Returns the ids of the records whose `productsField` has a handle, from an index. They are not sorted. */
+  /**
+   * Returns the ids of the records whose `productsField` has a handle, from an index. They are not sorted.
+   */
   listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
     return this.#getReplica(kind).listNaming(handle)
   }

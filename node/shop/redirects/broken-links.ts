@@ -27,8 +27,8 @@ function byFrequency(one: BrokenLink, other: BrokenLink): number {
 }
 
 /**
- * Counts the paths that were not found, in memory. It is a segmented LRU cache: a path is on probation until a second visitor
- * requests it, so that what one scanner tries can't evict a link that people follow.
+ * Counts the paths that were not found, in memory. It is a segmented LRU cache: a path is on probation until
+ * a second visitor requests it, so that what one scanner tries can't evict a link that people follow.
  */
 export class BrokenLinkService {
   readonly #core: Core

@@ -42,7 +42,9 @@ function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]
   return () => watched.flatMap((describe) => describe())
 }
 
-/** Adds a redirect, or puts it in the place of `replaces`. Adding an identical one succeeds, so a retry does. */
+/**
+ * Adds a redirect, or puts it in the place of `replaces`. Adding an identical one succeeds, so a retry does.
+ */
 export const putRedirect = command('redirect.put', {
   level: 1,
   body: z.object({ fields: redirectFieldsSchema, replaces: storedSchema.optional() }),
@@ -79,7 +81,9 @@ export const deleteRedirect = command('redirect.delete', {
   audit: (rows, { id }) => watchRedirects(rows, rows.redirects.findPath(id)),
 })
 
-/** Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds. */
+/**
+ * Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds.
+ */
 export const importRedirects = command('redirects.import', {
   level: 1,
   body: z.object({

@@ -1,11 +1,16 @@
-/** Redirects, and the canonical form in which URLs are compared. Commands run this code, so it uses neither `URL` nor Unicode data. */
+/**
+ * Redirects, and the canonical form in which URLs are compared. Commands run this code, so it uses neither
+ * `URL` nor Unicode data.
+ */
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { messageSchema, text } from '../../util/id-schemas.ts'
 import { withValues, type Message } from '../../util/message.ts'
 
-/** The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that. */
+/**
+ * The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that.
+ */
 export const redirectsMax = 100_000
 /** Why a full table takes no redirect. */
 export const fullMessage = withValues('a shop can have at most {count} redirects', { count: redirectsMax })
@@ -39,7 +44,10 @@ export type Redirect = RedirectRow & { readonly target: string }
 const trackingParameter =
   /^(?:utm_\w+|gclid|gbraid|wbraid|gad_\w+|fbclid|msclkid|ttclid|srsltid|mc_[ce]id)(?:=|$)/i
 
-/** Returns whether a query parameter, given by its name or as `name=value`, says only where a visitor came from. */
+/**
+ * Returns whether a query parameter, given by its name or as `name=value`, says only where a visitor came
+ * from.
+ */
 export function isTrackingParameter(parameter: string): boolean {
   return trackingParameter.test(parameter)
 }
@@ -53,8 +61,8 @@ function normalizeEscapes(part: string, reserved: RegExp): string {
 }
 
 /**
- * Returns the form of a local URL that is equal for its spellings: decoded, with ASCII letters in lower case, without empty
- * segments, fragment and tracking parameters, and with a sorted query.
+ * Returns the form of a local URL that is equal for its spellings: decoded, with ASCII letters in lower case,
+ * without empty segments, fragment and tracking parameters, and with a sorted query.
  */
 export function toCanonicalPath(url: string): string {
   const [, path = '', query = ''] = /^([^?#]*)\??([^#]*)/.exec(url)!
@@ -74,7 +82,10 @@ export function toRedirectId(path: string): string {
   return hash('sha256', path, 'hex').slice(0, 24)
 }
 
-/** Returns why a redirect can't join those that `findTarget` knows by their canonical paths, or null if it can. */
+/**
+ * Returns why a redirect can't join those that `findTarget` knows by their canonical paths, or null if it
+ * can.
+ */
 export function checkChain(
   { path, target }: RedirectFields,
   findTarget: (path: string) => string | null,

@@ -33,7 +33,10 @@ type ListQuery = {
   readonly limit: number
 }
 
-/** Reads redirects from the local replica, and changes them through the log. A change may throw `no-primary` or `outcome-unknown`. */
+/**
+ * Reads redirects from the local replica, and changes them through the log. A change may throw `no-primary`
+ * or `outcome-unknown`.
+ */
 export class RedirectService {
   readonly #core: Core<RedirectRows>
   readonly #newest: Watermark
@@ -56,12 +59,18 @@ export class RedirectService {
     return this.#core.stores.shop.redirects.findTarget(path)
   }
 
-  /** Returns the number of redirects. @throws `no-primary` */
+  /**
+   * Returns the number of redirects.
+   * @throws `no-primary`
+   */
   async count(): Promise<number> {
     return await this.#core.log.query(countQuery, {})
   }
 
-  /** Returns a page of redirects by path. `q` is part of the path or the target. @throws `invalid-request` for an unknown cursor */
+  /**
+   * Returns a page of redirects by path. `q` is part of the path or the target.
+   * @throws `invalid-request` for an unknown cursor
+   */
   async list({ q = '', cursor, limit }: ListQuery): Promise<{ items: Redirect[]; next: string | null }> {
     const { clock, stores } = this.#core
     let after = cursor === undefined ? '' : stores.shop.redirects.findPath(cursor)
@@ -79,7 +88,10 @@ export class RedirectService {
     }
   }
 
-  /** Adds a redirect, or replaces one. @throws `conflict`, `invalid-request` for a loop, `not-found`, `precondition-failed` */
+  /**
+   * Adds a redirect, or replaces one.
+   * @throws `conflict`, `invalid-request` for a loop, `not-found`, `precondition-failed`
+   */
   async put(fields: RedirectFields, replaces?: Stored): Promise<Redirect> {
     const redirect = await this.#core.log.submit(putRedirect, { fields, replaces })
     await this.#waitFor(redirect.revision)

@@ -18,8 +18,8 @@ const detailLengthMax = 200
 export type RemoteImageContext = Core<RemoteImageRows> & RemoteImagePorts & { readonly images: ImageService }
 
 /**
- * The outcome of an attempt. A `temporary` or `permanent` failure is the fault of the image or its host. `paused` means that
- * the cluster can't store any image now.
+ * The outcome of an attempt. A `temporary` or `permanent` failure is the fault of the image or its host.
+ * `paused` means that the cluster can't store any image now.
  */
 export type Attempt =
   | { readonly kind: 'stored'; readonly copy: string }

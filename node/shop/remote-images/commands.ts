@@ -1,4 +1,7 @@
-/** The commands that copy remote images. Each does a bounded amount of work, and the primary repeats it while some is left. */
+/**
+ * The commands that copy remote images. Each does a bounded amount of work, and the primary repeats it while
+ * some is left.
+ */
 
 import { z } from 'zod'
 import { command, succeeded } from '../../core/module.ts'
@@ -51,7 +54,10 @@ function findUrls(json: string | null): Set<string> {
   return json === null ? new Set() : findRemoteUrls(parseProduct(json))
 }
 
-/** Makes an image due at once, but after the untried ones, so that a run of broken images can't hold those back again. */
+/**
+ * Makes an image due at once, but after the untried ones, so that a run of broken images can't hold those
+ * back again.
+ */
 function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
   remoteImages.update(image, {
     state: 'pending',
@@ -61,7 +67,9 @@ function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
   })
 }
 
-/** Records the remote images of as many of the products as one command may handle, and returns those products. */
+/**
+ * Records the remote images of as many of the products as one command may handle, and returns those products.
+ */
 function scanProducts(rows: RemoteImageRows, handles: readonly Handle[]): Handle[] {
   const scanned: Handle[] = []
   let imagesCount = 0
@@ -116,7 +124,10 @@ export const scanRequests = command('remote-images.scan', {
   },
 })
 
-/** Records the results of attempts, and why copying is paused. A result for an image that is not pending is ignored. */
+/**
+ * Records the results of attempts, and why copying is paused. A result for an image that is not pending is
+ * ignored.
+ */
 export const recordResults = command('remote-images.record', {
   level: 1,
   body: z.object({ results: z.array(resultSchema).max(resultsMax), pauseReason: reasonSchema.nullable() }),
@@ -166,8 +177,8 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
 }
 
 /**
- * Makes the next products refer to their stored copies, in one catalog version. It replaces URLs in the products as they
- * are now, so it overwrites no edit.
+ * Makes the next products refer to their stored copies, in one catalog version. It replaces URLs in the
+ * products as they are now, so it overwrites no edit.
  */
 export const rewriteProducts = command('remote-images.rewrite', {
   level: 1,
@@ -181,7 +192,8 @@ export const rewriteProducts = command('remote-images.rewrite', {
     const changes = [...imageCopies.keys()].map((handle) => ({ op: 'merge', handle, fields: {} }) as const)
     const outcome = applyCatalogChange(rows, { changes, imageCopies, by: copyAuthor }, atMs)
     assert(outcome.result.ok, 'the cluster exists')
-    // A product that did not fit into this version gets another chance in the next, unless it had this one to itself.
+    // A product that did not fit into this version gets another chance in the next, unless it had this one to
+    // itself.
     const deferred = outcome.result.value.outcomes.filter(
       ({ code }, index) => code === 'too-large' && index > 0,
     )

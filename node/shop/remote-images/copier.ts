@@ -21,7 +21,10 @@ export const downloadsMax = 4
 /** Attempts per image. With `imageBackoff`, they take about an hour. */
 export const attemptsMax = 12
 const imageBackoff = { minMs: 2_000, maxMs: 3_600_000 }
-/** While downloads go on, products are rewritten at this interval, so that one catalog version covers many images. */
+/**
+ * While downloads go on, products are rewritten at this interval, so that one catalog version covers many
+ * images.
+ */
 const rewriteIntervalMs = 5_000
 /** Copying waits until no import has committed a batch for `quietMs`, but no longer than `waitMsMax`. */
 const importWait = { quietMs: 2_000, waitMsMax: 300_000 }
@@ -35,8 +38,9 @@ const hostsPerSearchMax = 100
 const hostsMax = 1_000
 
 /**
- * Runs on the primary: scans the requested products, copies their images, and rewrites the products. All progress is in the
- * replicated tables, so the next primary repeats only the attempts that were not yet recorded.
+ * Runs on the primary: scans the requested products, copies their images, and rewrites the products. All
+ * progress is in the replicated tables, so the next primary repeats only the attempts that were not yet
+ * recorded.
  */
 export class ImageCopier {
   readonly #context: RemoteImageContext
@@ -127,7 +131,10 @@ export class ImageCopier {
     await this.#repeat(rewriteProducts, () => shop.remoteImages.listOutdatedProducts(1).size > 0)
   }
 
-  /** Starts due images, taking turns between hosts. It waits for scans, so that a URL of many products is requested once. */
+  /**
+   * Starts due images, taking turns between hosts. It waits for scans, so that a URL of many products is
+   * requested once.
+   */
   #startDownloads(): void {
     const { clock, clusterTime, log, shop } = this.#context
     if (clock.isStopped || !log.isPrimary() || hasRequests(shop)) return

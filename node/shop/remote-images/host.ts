@@ -5,11 +5,15 @@ import { backoffMs } from '../../util/timing.ts'
 export const downloadsPerHostMax = 2
 /** After this many temporary failures in a row, a host gets one request at a time, with backoff. */
 const failuresTolerated = 3
-/** After this many temporary failures in a row, which take about an hour, a host's pending images all fail. */
+/**
+ * After this many temporary failures in a row, which take about an hour, a host's pending images all fail.
+ */
 export const hostFailuresMax = 24
 const hostBackoff = { minMs: 1_000, maxMs: 300_000 }
 
-/** A circuit breaker for one host, so that an outage costs a few requests however many images the host has. */
+/**
+ * A circuit breaker for one host, so that an outage costs a few requests however many images the host has.
+ */
 export class HostBreaker {
   #running = 0
   #failures = 0

@@ -42,7 +42,10 @@ export class RemoteImageService {
     await this.#core.log.submit(startCopying, { scope })
   }
 
-  /** Returns the progress, and the failures after `cursor`. @throws SoukError `no-primary`, `invalid-request` */
+  /**
+   * Returns the progress, and the failures after `cursor`.
+   * @throws SoukError `no-primary`, `invalid-request`
+   */
   async status(cursor?: string): Promise<CopyStatus> {
     const { log } = this.#core
     const request = {

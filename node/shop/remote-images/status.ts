@@ -39,7 +39,10 @@ export type CopyStatus = z.infer<typeof copyStatusSchema>
 /** The author of the rewrites in the catalog history. */
 export const copyAuthor = 'image copy'
 
-/** Returns whether a history entry is a rewrite. An administrator may have the same name, but their changes name a node. */
+/**
+ * Returns whether a history entry is a rewrite. An administrator may have the same name, but their changes
+ * name a node.
+ */
 export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
   return by === copyAuthor && node === null
 }

@@ -59,7 +59,10 @@ function getOrigin(url: string): string {
   return `${scheme}//${authority.slice(authority.lastIndexOf('@') + 1)}`.slice(0, 300).toWellFormed()
 }
 
-/** The remote images that are to be copied, and the products that use them. An image is deleted with its last use. */
+/**
+ * The remote images that are to be copied, and the products that use them. An image is deleted with its last
+ * use.
+ */
 export class RemoteImageTable {
   readonly #connection: Connection
   readonly #meta: Meta
@@ -131,7 +134,10 @@ export class RemoteImageTable {
     )
   }
 
-  /** Returns the products of up to `limit` uses whose image is stored, and of as many whose product has changed. */
+  /**
+   * Returns the products of up to `limit` uses whose image is stored, and of as many whose product has
+   * changed.
+   */
   listOutdatedProducts(limit: number): Set<Handle> {
     const stored = `SELECT handle FROM remote_images CROSS JOIN remote_image_uses ON image = id
       WHERE state = 'stored' ORDER BY id, handle LIMIT ?`
@@ -139,7 +145,9 @@ export class RemoteImageTable {
     return new Set([...this.#listHandles(stored, limit), ...this.#listHandles(changed, limit)])
   }
 
-  /** Records that a product's uses agree with the product. A trigger undoes that whenever the product changes. */
+  /**
+   * Records that a product's uses agree with the product. A trigger undoes that whenever the product changes.
+   */
   markCurrent(handle: Handle): void {
     this.#connection.run('UPDATE remote_image_uses SET is_stale = 0 WHERE handle = ?', handle)
   }
@@ -148,14 +156,20 @@ export class RemoteImageTable {
     return this.#connection.all<{ handle: Handle }>(sql, ...values).map(({ handle }) => handle)
   }
 
-  /** Returns the first host with pending images that sorts after `host`, or else the first of all. Null if there is none. */
+  /**
+   * Returns the first host with pending images that sorts after `host`, or else the first of all. Null if
+   * there is none.
+   */
   nextHost(host: string): string | null {
     const sql = `SELECT host FROM remote_images WHERE state = 'pending' AND host > ? ORDER BY host LIMIT 1`
     const next = this.#connection.one<{ host: string }>(sql, host)?.host
     return next ?? (host === '' ? null : this.nextHost(''))
   }
 
-  /** Returns a host's pending images that are due by `nowMs`, except those in `skipped`. Untried images come first. */
+  /**
+   * Returns a host's pending images that are due by `nowMs`, except those in `skipped`. Untried images come
+   * first.
+   */
   listDue(host: string, nowMs: number, limit: number, skipped: readonly string[] = []): RemoteImage[] {
     const sql = `${select} WHERE state = 'pending' AND host = ? AND due_ms <= ?
       AND key NOT IN (SELECT value FROM json_each(?)) ORDER BY due_ms, id LIMIT ?`

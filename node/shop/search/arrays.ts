@@ -2,7 +2,10 @@ import type { Part, TakePart } from './cache/parts.ts'
 
 type Column = Uint8Array | Int32Array | Float64Array
 
-/** Returns `column` if it has `length` items, and otherwise a copy with 25% headroom, which amortizes the copying. */
+/**
+ * Returns `column` if it has `length` items, and otherwise a copy with 25% headroom, which amortizes the
+ * copying.
+ */
 export function ensureLength<T extends Column>(column: T, length: number): T {
   if (length <= column.length) return column
   const grown = new (column.constructor as new (length: number) => T)(Math.ceil(length * 1.25) + 64)
@@ -10,7 +13,10 @@ export function ensureLength<T extends Column>(column: T, length: number): T {
   return grown
 }
 
-/** A list of numbers for each row id. All lists share one array, which is scanned several times as fast as separate ones. */
+/**
+ * A list of numbers for each row id. All lists share one array, which is scanned several times as fast as
+ * separate ones.
+ */
 export class ListColumn {
   /** The list of a row is at `starts[id]` up to `ends[id]` in `values`. */
   starts = new Int32Array(0)

@@ -28,10 +28,16 @@ const checkedStepRows = 8_000
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }
-/** After this many new categories, vendors, tags and option values, the columns are reloaded to drop the unused ones. */
+/**
+ * After this many new categories, vendors, tags and option values, the columns are reloaded to drop the
+ * unused ones.
+ */
 const newNamesMax = 100_000
 
-/** Calls `read` for the rows of one step, until it reports that it reached the end. Returns whether rows may be left. */
+/**
+ * Calls `read` for the rows of one step, until it reports that it reached the end. Returns whether rows may
+ * be left.
+ */
 function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: boolean }): boolean {
   for (let count = 0, length = 0; count < stepRows && length < stepLengthMax; count += queryRows) {
     const { rows, isEnd } = read()
@@ -47,8 +53,8 @@ export function statusCode(status: Product['status'] | undefined): number {
 }
 
 /**
- * An in-memory column store for lists, search and facets, indexed by product row id. SQLite remains the source of truth,
- * and only dirty rows are reloaded.
+ * An in-memory column store for lists, search and facets, indexed by product row id. SQLite remains the
+ * source of truth, and only dirty rows are reloaded.
  */
 export class ProductColumns implements Cacheable {
   readonly #connection: Connection
@@ -62,7 +68,10 @@ export class ProductColumns implements Cacheable {
   #fingerprints = new Fingerprints()
   readonly cacheKey = ''
   loadedRows = 0
-  /** The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it does. */
+  /**
+   * The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it
+   * does.
+   */
   generation = -1
   /** One more than the highest product row id in the columns. */
   end = 0
@@ -181,7 +190,9 @@ export class ProductColumns implements Cacheable {
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
-  /** Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when up to date. */
+  /**
+   * Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when up to date.
+   */
   prepare(): boolean {
     if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
       // Increment the generation to invalidate cached results, whose codes the rebuild changes.
@@ -223,7 +234,9 @@ export class ProductColumns implements Cacheable {
     return this.soldOut.step(this.variants)
   }
 
-  /** Returns the JSON of the products, in order, up to the one with which it reaches `lengthMax` characters. */
+  /**
+   * Returns the JSON of the products, in order, up to the one with which it reaches `lengthMax` characters.
+   */
   getTexts(ids: readonly number[], lengthMax: number): string[] {
     if (this.#textsLength > textsLengthMax) {
       this.#texts.fill('')
@@ -272,7 +285,10 @@ export class ProductColumns implements Cacheable {
     for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
-  /** Marks the rows whose fingerprints differ from the database as dirty. If they are many, loading all rows is faster. */
+  /**
+   * Marks the rows whose fingerprints differ from the database as dirty. If they are many, loading all rows
+   * is faster.
+   */
   *#check(): Generator<void, void> {
     this.#texts = this.title.map(() => '')
     this.#textsLength = 0
@@ -285,7 +301,10 @@ export class ProductColumns implements Cacheable {
     }
   }
 
-  /** Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic time. */
+  /**
+   * Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic
+   * time.
+   */
   *#loadAll(): Generator<void, void> {
     this.#clear()
     this.loadedRows += 1

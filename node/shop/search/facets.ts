@@ -113,7 +113,10 @@ function countTags({ tags, tagNames }: ProductColumns, { misses, ids }: Found): 
   return counts
 }
 
-/** Moves the counts of names that differ only in case to the most frequent of them (ties by name), so that all nodes agree. */
+/**
+ * Moves the counts of names that differ only in case to the most frequent of them (ties by name), so that all
+ * nodes agree.
+ */
 function mergeSpellings({ texts, spellings }: StringPool, counts: Int32Array): void {
   for (const codes of spellings.values()) {
     const [best] = codes.toSorted((a, b) => counts[b]! - counts[a]! || compareTexts(texts[a]!, texts[b]!))
@@ -122,7 +125,10 @@ function mergeSpellings({ texts, spellings }: StringPool, counts: Int32Array): v
   }
 }
 
-/** Returns a facet's most frequent values (ties by name), plus the value that the query selects. Skips empty ones. */
+/**
+ * Returns a facet's most frequent values (ties by name), plus the value that the query selects. Skips empty
+ * ones.
+ */
 function listFacetValues(pool: StringPool, counts: Int32Array, chosen: string | undefined): FacetCount[] {
   const { texts } = pool
   mergeSpellings(pool, counts)
@@ -143,7 +149,10 @@ function roundPrice(amount: number): number {
   return Math.round(amount / step) * step
 }
 
-/** Splits the prices into bands with rounded bounds, so that about as many products have their lowest price in each. */
+/**
+ * Splits the prices into bands with rounded bounds, so that about as many products have their lowest price in
+ * each.
+ */
 function computePriceFacet(
   columns: ProductColumns,
   found: Found,
@@ -171,7 +180,10 @@ function computePriceFacet(
 
 type Prices = Pick<ListColumn, 'starts' | 'ends' | 'values'>
 
-/** Returns the prices of the variants that pass the other filters. Each of `ids` has one, which stands in for those that fail. */
+/**
+ * Returns the prices of the variants that pass the other filters. Each of `ids` has one, which stands in for
+ * those that fail.
+ */
 function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Prices {
   const { prices, records } = columns.variants
   const filter = new VariantFilter(columns, query)
@@ -193,7 +205,10 @@ function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQu
   return { starts: prices.starts, ends: prices.ends, values }
 }
 
-/** Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the lowest and highest price. */
+/**
+ * Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the
+ * lowest and highest price.
+ */
 function countBands({ starts, ends, values }: Prices, { misses, ids }: Found, bandStarts: Float64Array) {
   const counts = new Int32Array(1 << bandsMax)
   const [second, third, fourth, fifth] = [bandStarts[1]!, bandStarts[2]!, bandStarts[3]!, bandStarts[4]!]

@@ -8,12 +8,15 @@ import { VariantFilter, filtersVariants, variantBits, type VariantFilters } from
 type Filters = VariantFilters &
   Pick<ProductQuery, 'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status'>
 
-/** One bit per filter that a product can fail. A row id that has no product, is out of scope, or was not found by a search fails `status`. */
+/**
+ * One bit per filter that a product can fail. A row id that has no product, is out of scope, or was not found
+ * by a search fails `status`.
+ */
 export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16, variant: 32 } as const
 
 /**
- * Returns, per product row id, the bit mask of the filters that it fails. `scores` is null without a search. Each column is
- * scanned by its own function, which V8 optimizes sooner than one long function.
+ * Returns, per product row id, the bit mask of the filters that it fails. `scores` is null without a search.
+ * Each column is scanned by its own function, which V8 optimizes sooner than one long function.
  */
 export function computeFilterMisses(
   columns: ProductColumns,
@@ -49,7 +52,10 @@ function markSoldOut(misses: Uint8Array, { soldOut, variants }: ProductColumns):
     if (soldOut.isSoldOut(variants, id)) misses[id]! |= filterBits.variant
 }
 
-/** Marks the products without a variant that passes. One fails only `price` if another price range would find it. */
+/**
+ * Marks the products without a variant that passes. One fails only `price` if another price range would find
+ * it.
+ */
 function markVariants(misses: Uint8Array, filter: VariantFilter): void {
   const variantMisses = new Int32Array(variantsMax)
   for (let id = 0; id < misses.length; id += 1) {
@@ -130,7 +136,10 @@ function markOutside(misses: Uint8Array, bit: number, column: ListColumn, min: n
     if (misses[id] !== filterBits.status && !column.hasBetween(id, min, max)) misses[id]! |= bit
 }
 
-/** Returns the ids, in ascending order, that fail none of `bits`. Only those that pass `status` can count toward a facet. */
+/**
+ * Returns the ids, in ascending order, that fail none of `bits`. Only those that pass `status` can count
+ * toward a facet.
+ */
 export function selectFound(misses: Uint8Array, bits: number = filterBits.status): Int32Array {
   const ids = new Int32Array(misses.length)
   let count = 0

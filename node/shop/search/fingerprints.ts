@@ -8,7 +8,10 @@ const rowSql = `SELECT id, status, category, vendor, price, created_version AS c
   handle, tags, json FROM products`
 /** Selects the `FingerprintedRow`s after an id, up to a limit. */
 export const rowsAfterSql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
-/** Selects the `FingerprintedRow`s whose ids are in a JSON array. That is twice as fast as one statement per row. */
+/**
+ * Selects the `FingerprintedRow`s whose ids are in a JSON array. That is twice as fast as one statement per
+ * row.
+ */
 export const rowsByIdSql = `${rowSql} WHERE id IN (SELECT value FROM json_each(?))`
 
 const inRange = 'FROM products INDEXED BY products_hashes WHERE id >= ? AND id < ? ORDER BY id'
@@ -19,8 +22,9 @@ export function findRowsEnd(connection: Connection): number {
 }
 
 /**
- * Identifies the content of each product row that an in-memory structure was built from. Whatever has happened to the
- * database since, the structure is right for a row if and only if the row still has that fingerprint.
+ * Identifies the content of each product row that an in-memory structure was built from. Whatever has
+ * happened to the database since, the structure is right for a row if and only if the row still has that
+ * fingerprint.
  */
 export class Fingerprints {
   /** By row id, or 0 for no row. */
@@ -40,7 +44,9 @@ export class Fingerprints {
     if (id < this.values.length) this.values[id] = 0
   }
 
-  /** Returns which of `count` row ids from `first` on were added, changed or deleted. It reads only an index. */
+  /**
+   * Returns which of `count` row ids from `first` on were added, changed or deleted. It reads only an index.
+   */
   findChanged(connection: Connection, first: number, count: number): number[] {
     const ids = connection.numbers(`SELECT id ${inRange}`, first, first + count)
     const stored = connection.numbers(`SELECT row_hash + created_version ${inRange}`, first, first + count)

@@ -6,14 +6,19 @@ import type { ProductRanking } from './ranking.ts'
 import { findRelated, type RelatedQuery } from './related.ts'
 import { TopK } from './sorting.ts'
 
-/** A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB. */
+/**
+ * A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB.
+ */
 export const pageLengthMax = 4 * 1024 * 1024
 /** Capacity of the list cache. */
 const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
 const emptyListSizeBytes = 1_000
 
-/** Results by relevance are selected from a list in handle order, so that handles break ties. So are those in manual order. */
+/**
+ * Results by relevance are selected from a list in handle order, so that handles break ties. So are those in
+ * manual order.
+ */
 const sorts = {
   relevance: { key: 'handle', isDescending: false },
   manual: { key: 'handle', isDescending: false },
@@ -31,7 +36,10 @@ function toRelevanceKey({ titleLength }: ProductColumns, scores: Uint16Array, id
   return titleLength[id]! - (scores[id]! >> 1) * titleSpan
 }
 
-/** Returns the function that gives a product's sort key, for the orders that have no index. Otherwise returns null. */
+/**
+ * Returns the function that gives a product's sort key, for the orders that have no index. Otherwise returns
+ * null.
+ */
 function findSortKey(
   columns: ProductColumns,
   sort: ProductSort,
@@ -82,7 +90,10 @@ export class ProductLists {
     return this.#columns.prepare()
   }
 
-  /** Returns a page of products. @throws SoukError `invalid-request` for a cursor from another list. */
+  /**
+   * Returns a page of products.
+   * @throws SoukError `invalid-request` for a cursor from another list.
+   */
   page(query: ProductQuery): ProductPage {
     const isSearch = query.q !== undefined && query.q.trim() !== ''
     // Relevance is undefined without a search text.

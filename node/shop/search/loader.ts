@@ -36,7 +36,10 @@ class SteppedTask {
 
 type Caches = { readonly columns: StructureCache; readonly texts: StructureCache }
 
-/** Loads changed products into memory in steps: first the columns, which all lists need, and then the text index. */
+/**
+ * Loads changed products into memory in steps: first the columns, which all lists need, and then the text
+ * index.
+ */
 export class ProductLoader {
   readonly #clock: Clock
   readonly #index: TextIndex
@@ -46,7 +49,9 @@ export class ProductLoader {
   readonly #caches: Caches
   #languageCode = 'en'
   #loadingLanguage: Promise<void> | null = null
-  /** Resolve when all is loaded, and when that has happened or is overdue. Null while nothing is being loaded. */
+  /**
+   * Resolve when all is loaded, and when that has happened or is overdue. Null while nothing is being loaded.
+   */
   #loading: { readonly done: Promise<void>; readonly doneOrOverdue: Promise<void> } | null = null
 
   constructor(clock: Clock, logger: Logger, lists: ProductLists, index: TextIndex, caches: Caches) {
@@ -63,7 +68,10 @@ export class ProductLoader {
     return this.#caches.columns.restore()?.then(() => this.startLists() ?? undefined) ?? this.#lists.running
   }
 
-  /** Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up to date. */
+  /**
+   * Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up
+   * to date.
+   */
   load(): Promise<void> | null {
     const pending = this.#start()
     if (pending === null) return null
@@ -79,7 +87,10 @@ export class ProductLoader {
     return this.#loading!.doneOrOverdue.then(loadingOthers)
   }
 
-  /** Loads one step of what has changed in the columns, and the rest in the background. Returns a promise if there is a rest. */
+  /**
+   * Loads one step of what has changed in the columns, and the rest in the background. Returns a promise if
+   * there is a rest.
+   */
   startLists(): Promise<void> | null {
     return this.#caches.columns.restore() ?? this.#lists.start()
   }

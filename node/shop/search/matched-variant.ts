@@ -27,7 +27,10 @@ export class VariantMatcher {
     this.#dictionary = dictionary
   }
 
-  /** Returns the best variant, or null if the search fits all equally. Ties go to one in the price range, then with an image. */
+  /**
+   * Returns the best variant, or null if the search fits all equally. Ties go to one in the price range, then
+   * with an image.
+   */
   find({ variants }: Product, { minPrice = 0, maxPrice = Infinity }: ProductQuery): VariantId | null {
     const hasCode = this.#weighCodes(variants) > 0
     const weights = variants.map((one) => this.#weighOptions(one) + (hasCode ? this.#weighCodes([one]) : 0))

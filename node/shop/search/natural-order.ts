@@ -2,7 +2,9 @@ import { compareTexts } from './sorting.ts'
 import { fold, normalize } from './text/characters.ts'
 
 const sizeWords = new Map(Object.entries({ small: 's', medium: 'm', large: 'l', extra: 'x' }))
-/** Matches S, M and L with their Xs, such as `xxl`, `2xl` and `2x`, also at the start of `s/m` or `m (38)`. */
+/**
+ * Matches S, M and L with their Xs, such as `xxl`, `2xl` and `2x`, also at the start of `s/m` or `m (38)`.
+ */
 const letterSize = /^(?:(\d)x|(x*))(?:([sml])|(?<=\dx))(?![\p{L}\d'])/u
 /** A decimal number or a mixed fraction with its unit, or else a run of other characters. */
 const chunkPattern = /(?:(\d+(?:[.,]\d+)?)(?![\d/])|(?:(\d+) )?(\d)\/(\d\d?)(?!\d)|(\d+)) ?(\p{L}*)|\D+/gu
@@ -11,7 +13,9 @@ const unitFactors = new Map(Object.entries({
   mg: 0.001, kg: 1e3, cl: 10, l: 1e3, mm: 0.1, m: 100, mb: 0.001, tb: 1e3, lb: 16, lbs: 16,
 }))
 
-/** Returns the parts by which a value is sorted: its rank as a letter size, and then its numbers and words. */
+/**
+ * Returns the parts by which a value is sorted: its rank as a letter size, and then its numbers and words.
+ */
 function toSortKey(value: string): (number | string)[] {
   const text = fold(normalize(value)).trim()
   const short = text
@@ -41,7 +45,9 @@ function compareKeys(a: readonly (number | string)[], b: readonly (number | stri
   return a.length - b.length
 }
 
-/** Sorts the values of an option as shoppers expect: XS, S, M, L, then 8, 9½, 10 or 500 g, 1 kg, then words. */
+/**
+ * Sorts the values of an option as shoppers expect: XS, S, M, L, then 8, 9½, 10 or 500 g, 1 kg, then words.
+ */
 export function sortNaturally<Value extends { readonly name: string }>(values: readonly Value[]): Value[] {
   return values
     .map((value) => ({ value, key: toSortKey(value.name) }))

@@ -3,8 +3,8 @@ import { toOptionKey, toValueKey } from './option-keys.ts'
 import type { OptionValue } from './product-query.ts'
 
 /**
- * Interns the option values of variants, such as the color red. Each spelling has a code. Spellings that differ only in case
- * have the same value id, and the values of one option have the same option id.
+ * Interns the option values of variants, such as the color red. Each spelling has a code. Spellings that
+ * differ only in case have the same value id, and the values of one option have the same option id.
  */
 export class OptionPool {
   /** By code, the name and the value as a JSON array. */

@@ -1,9 +1,14 @@
 import type { VariantId } from '../../util/ids.ts'
 import type { ProductStatus } from '../catalog/product.ts'
 
-/** The sort order of a product list. `-price` is descending, and `manual` is the order of the scope's handles. */
+/**
+ * The sort order of a product list. `-price` is descending, and `manual` is the order of the scope's handles.
+ */
 export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest' | 'manual'
-/** Matches the products that have one value of each list that is not empty, and a variant within the price bounds. */
+/**
+ * Matches the products that have one value of each list that is not empty, and a variant within the price
+ * bounds.
+ */
 export type ScopeFilter = {
   readonly categories: readonly string[]
   readonly tags: readonly string[]
@@ -11,7 +16,10 @@ export type ScopeFilter = {
   readonly minPrice: number | null
   readonly maxPrice: number | null
 }
-/** The products that a query is confined to, including its facets. Results are cached by `key`, so it must identify them. */
+/**
+ * The products that a query is confined to, including its facets. Results are cached by `key`, so it must
+ * identify them.
+ */
 export type ProductScope = { readonly key: string } & (
   | { readonly handles: readonly string[] }
   | { readonly filter: ScopeFilter }
@@ -24,21 +32,30 @@ export const optionValuesMax = 28
 export type ProductQuery = {
   /** The search text. Empty matches all products. */
   q?: string
-  /** If true, and no active product contains all words of `q`, returns near matches instead. It also accepts partial results. */
+  /**
+   * If true, and no active product contains all words of `q`, returns near matches instead. It also accepts
+   * partial results.
+   */
   nearest?: boolean
   scope?: ProductScope
   /** These three ignore case. */
   category?: string
   tag?: string
   vendor?: string
-  /** Like `scope`, confines the query to the products that have a tag for each of these handles, such as `light-blue`. */
+  /**
+   * Like `scope`, confines the query to the products that have a tag for each of these handles, such as
+   * `light-blue`.
+   */
   tagHandles?: readonly string[]
   /** If true, confines the query to the products with a variant that is not taxable. */
   untaxed?: boolean
   /** Inclusive bounds, in minor units. A product matches if the price of any variant is within them. */
   minPrice?: number
   maxPrice?: number
-  /** A variant must have one of the values of each option. They ignore case. The same variant must pass `available` and the price bounds. */
+  /**
+   * A variant must have one of the values of each option. They ignore case. The same variant must pass
+   * `available` and the price bounds.
+   */
   options?: readonly OptionValue[]
   /** Whether the variant must be available, or sold out. */
   available?: boolean
@@ -49,9 +66,9 @@ export type ProductQuery = {
   cursor?: string
 }
 /**
- * Describes the substitute search that ran because the original matched nothing. `q` is its text, and `fits` says whether
- * the results match all words of `q` or only some. `partial` means that the text index is still being built, so products
- * may be missing.
+ * Describes the substitute search that ran because the original matched nothing. `q` is its text, and `fits`
+ * says whether the results match all words of `q` or only some. `partial` means that the text index is still
+ * being built, so products may be missing.
  */
 export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' | 'partial' }
 /** A page of products. `items` holds their JSON, so the hot path does no parsing. */
@@ -59,7 +76,9 @@ export type ProductPage = {
   items: string[]
   total: number
   next: string | null
-  /** The substitute search that ran because the original matched nothing, or null if the original was used. */
+  /**
+   * The substitute search that ran because the original matched nothing, or null if the original was used.
+   */
   nearest: SearchFallback | null
   /** By handle, the variant that the search or the option filter names, for the products that have one. */
   matchedVariants: { readonly [handle: string]: VariantId }
@@ -70,8 +89,8 @@ export type FacetCount = { name: string; count: number }
 /** A price range, inclusive and in minor units, and the number of matching products with a variant in it. */
 export type PriceBand = { minPrice: number; maxPrice: number; count: number }
 /**
- * The facets of a query. Each count is the `total` that the query would have with that value selected. Values are sorted by
- * count, and the selected value is always included.
+ * The facets of a query. Each count is the `total` that the query would have with that value selected. Values
+ * are sorted by count, and the selected value is always included.
  */
 export type ProductFacets = {
   category: FacetCount[]
@@ -80,7 +99,12 @@ export type ProductFacets = {
   /** Null if no product matches at any price. */
   price: { min: number; max: number; bands: PriceBand[] } | null
 }
-/** An option with its values in natural order. Each count is the `total` if that were the option's only selected value. */
+/**
+ * An option with its values in natural order. Each count is the `total` if that were the option's only
+ * selected value.
+ */
 export type OptionFacet = { name: string; values: FacetCount[] }
-/** The facets of a query's variants: its options, the most used first, and its `total` with `available: true`. */
+/**
+ * The facets of a query's variants: its options, the most used first, and its `total` with `available: true`.
+ */
 export type VariantFacets = { options: OptionFacet[]; available: number }

@@ -11,14 +11,20 @@ import { splitWord, type QueryWord } from './word-matching.ts'
 const [queryLengthMax, tokensMax] = [255, 12]
 /** The most words that synonyms add to a query. */
 const synonymWordsMax = 24
-/** Only the longest words of a query match parts of other words, because each may match thousands. So does its last word. */
+/**
+ * Only the longest words of a query match parts of other words, because each may match thousands. So does its
+ * last word.
+ */
 const partialWordsMax = 3
-/** Words of this length also match as prefixes. The last word needs one letter less, because it may be incomplete. */
+/**
+ * Words of this length also match as prefixes. The last word needs one letter less, because it may be
+ * incomplete.
+ */
 const prefixLengthMin = 3
 
 /**
- * Why an alternative satisfies a clause: it is the token, the token joined with a neighbor, a synonym, or the token split
- * in two.
+ * Why an alternative satisfies a clause: it is the token, the token joined with a neighbor, a synonym, or the
+ * token split in two.
  */
 export type Origin = 'token' | 'joinedLeft' | 'joinedRight' | 'synonym' | 'split'
 /** Words that a product must all have. */
@@ -41,13 +47,19 @@ export function parseQuery(typed: string): ParsedQuery {
   return { text, tokens: tokens.slice(0, tokensMax) }
 }
 
-/** Returns whether the token at a position is a character with a neighbor. The index has such characters only in pairs. */
+/**
+ * Returns whether the token at a position is a character with a neighbor. The index has such characters only
+ * in pairs.
+ */
 function isPaired(tokens: readonly Token[], at: number): boolean {
   const isPair = (token?: Token): boolean => token?.kind === 'character' && token.isLinked
   return isPair(tokens[at]) || isPair(tokens[at + 1])
 }
 
-/** Returns whether two tokens mean nothing apart, as in "250 ml", "A4" and "4K". The "in" of "15 in blue" may be a word. */
+/**
+ * Returns whether two tokens mean nothing apart, as in "250 ml", "A4" and "4K". The "in" of "15 in blue" may
+ * be a word.
+ */
 function isSize(first?: Token, second?: Token): boolean {
   if (first === undefined || second?.isLinked !== true || first.kind === second.kind) return false
   if (isMeasure(first, second)) return second.text !== 'in'
@@ -67,7 +79,10 @@ function isPrefix(tokens: readonly Token[], at: number, isLongest: boolean): boo
   return isLast ? text.length >= prefixLengthMin - 1 : isLongest && text.length >= prefixLengthMin
 }
 
-/** Returns whether a separate word only looks like an ending. Joined, "shirt s" and "chair red" would find all shirts and chairs. */
+/**
+ * Returns whether a separate word only looks like an ending. Joined, "shirt s" and "chair red" would find all
+ * shirts and chairs.
+ */
 function isFalseEnding({ stem, inflect }: Language, before: Token, token: Token): boolean {
   if (token.isLinked || before.kind !== 'word' || token.kind !== 'word') return false
   const joined = joinTokens(before, token)

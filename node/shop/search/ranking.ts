@@ -61,7 +61,10 @@ export class ProductRanking {
     return ranking
   }
 
-  /** Returns the filters, including the search, that each product fails. The caller must refresh the columns first. */
+  /**
+   * Returns the filters, including the search, that each product fails. The caller must refresh the columns
+   * first.
+   */
   filter(query: ProductQuery): Uint8Array {
     const key = JSON.stringify([
       this.#columns.generation,
@@ -76,7 +79,10 @@ export class ProductRanking {
     return this.#filtered.misses
   }
 
-  /** Returns the variants that a search or an option filter names among a page of products, given as row ids and JSON. */
+  /**
+   * Returns the variants that a search or an option filter names among a page of products, given as row ids
+   * and JSON.
+   */
   matchVariants(
     query: ProductQuery,
     ids: readonly number[],

@@ -8,8 +8,9 @@ export type RelatedQuery = Pick<Product, 'handle' | 'category' | 'vendor'>
 const relatedMax = 4
 
 /**
- * Returns the handles of the available products that follow a product by handle in its category, and then of its vendor. So
- * the result changes only with those neighbors, and each product is shown about equally often. The columns may be behind.
+ * Returns the handles of the available products that follow a product by handle in its category, and then of
+ * its vendor. So the result changes only with those neighbors, and each product is shown about equally often.
+ * The columns may be behind.
  */
 export function findRelated(columns: ProductColumns, { handle, category, vendor }: RelatedQuery): string[] {
   if (!columns.isConsistent) return []

@@ -6,7 +6,10 @@ import type { Alternative, Clause, Origin } from './query.ts'
 import { countBits } from './text/edit-distance.ts'
 import { WordMatcher, type QueryWord, type Relation } from './word-matching.ts'
 
-/** A clause scores its best match: the score of the field, times the weights of the relation and of the origin. */
+/**
+ * A clause scores its best match: the score of the field, times the weights of the relation and of the
+ * origin.
+ */
 const fieldScores = { title: 800, options: 520, vendor: 360, category: 280, tags: 200 } as const
 const descriptionScore = 80
 /** The weight of each relation between a term and a query word. */
@@ -30,16 +33,17 @@ const originWeights: { readonly [O in Origin]: number } = {
 const codeScores = { full: 1_000, parts: 150, substring: 30 } as const
 
 /**
- * A match is a score followed by these flags, which any of a clause's matches may set. `variant` says that an option value or
- * a code matched. Each of the others adds a point: the category agrees, a tag agrees, or the token has its typed neighbor.
+ * A match is a score followed by these flags, which any of a clause's matches may set. `variant` says that an
+ * option value or a code matched. Each of the others adds a point: the category agrees, a tag agrees, or the
+ * token has its typed neighbor.
  */
 const flags = { variant: 1, category: 2, tags: 4, joinedLeft: 8, joinedRight: 16 } as const
 const flagsCount = 5
 const allFlags = (1 << flagsCount) - 1
 
 /**
- * The sum of each product's matches, by row id. From the highest byte down, it has the number of clauses that the product
- * satisfies, the number that a variant satisfies, and two bytes of score.
+ * The sum of each product's matches, by row id. From the highest byte down, it has the number of clauses that
+ * the product satisfies, the number that a variant satisfies, and two bytes of score.
  */
 export type Tally = Int32Array
 const clauseUnit = 1 << 24
@@ -117,7 +121,10 @@ function keepHigher(matches: Uint16Array, others: Uint16Array): void {
 
 const none = new Uint16Array(0)
 
-/** Scores the products for one search. It remembers its work, because a search for near matches repeats most of it. */
+/**
+ * Scores the products for one search. It remembers its work, because a search for near matches repeats most
+ * of it.
+ */
 export class Scorer {
   readonly #index: TextIndex
   readonly #end: number
@@ -135,7 +142,10 @@ export class Scorer {
     this.words = new WordMatcher(index.dictionary)
   }
 
-  /** Returns the match of each product for each clause, or 0 for none. The array is empty if no product can match. */
+  /**
+   * Returns the match of each product for each clause, or 0 for none. The array is empty if no product can
+   * match.
+   */
   matchClauses(clauses: readonly Clause[], codeHits: readonly CodeHits[]): Uint16Array[] {
     // The last word is matched first, because it may be incomplete.
     const all = clauses.toReversed().map((clause) => this.#matchClause(clause))

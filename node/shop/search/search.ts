@@ -17,7 +17,9 @@ import type { RelatedQuery } from './related.ts'
 import { synonyms } from './synonyms.ts'
 import { filtersVariants } from './variant-filter.ts'
 
-/** How often changed products are loaded, in the background, into the in-memory index for lists and search. */
+/**
+ * How often changed products are loaded, in the background, into the in-memory index for lists and search.
+ */
 const prepareListsIntervalMs = 400
 
 /** The in-memory structures that are derived from the `products` table. */
@@ -101,7 +103,9 @@ export class SearchService {
     settings.onChange(loadSynonyms)
   }
 
-  /** Tracks reads as two sources, so that a change of stock leaves the queries alone that can't depend on it. */
+  /**
+   * Tracks reads as two sources, so that a change of stock leaves the queries alone that can't depend on it.
+   */
   #trackQueries<Value>(read: (query: ProductQuery) => Value, fingerprint: (value: Value) => string) {
     const plain = trackReads({ version: this.#version, read, fingerprint })
     const withStock = trackReads({ version: this.#stockVersion, read, fingerprint })
@@ -114,9 +118,10 @@ export class SearchService {
   }
 
   /**
-   * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
-   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a search text `q`, it also
-   * covers the text index, which takes longer. A search with `nearest` waits only briefly for that.
+   * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling
+   * `products`, `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a
+   * search text `q`, it also covers the text index, which takes longer. A search with `nearest` waits only
+   * briefly for that.
    */
   preparingLists(q = '', nearest = false): Promise<void> | null {
     if (q.trim() === '') return this.#loader.loadingLists()
@@ -135,7 +140,10 @@ export class SearchService {
     return this.#variantFacets(query)
   }
 
-  /** Returns the handles of up to four products like this one. It never waits: while the catalog is loading, there are none. */
+  /**
+   * Returns the handles of up to four products like this one. It never waits: while the catalog is loading,
+   * there are none.
+   */
   related({ handle, category, vendor }: RelatedQuery): string[] {
     return this.#related({ handle, category, vendor })
   }

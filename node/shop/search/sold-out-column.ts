@@ -19,13 +19,18 @@ const pageSql = `SELECT variant, p.id, position, is_sold_out AS isSoldOut FROM a
 const byIdSql = `SELECT variant, p.id, position, is_sold_out AS isSoldOut FROM availability ${joins}
   WHERE variant IN (SELECT value FROM json_each(?))`
 
-/** Which variants of each product are sold out. It has no cache file, because no fingerprint of a product covers it. */
+/**
+ * Which variants of each product are sold out. It has no cache file, because no fingerprint of a product
+ * covers it.
+ */
 export class SoldOutColumn {
   readonly #connection: Connection
   readonly #availability: AvailabilityTable
   /** By product row id, the positions of its sold-out variants, in ascending order. */
   positions = new ListColumn(Int32Array)
-  /** Increases when a variant changes, and when the last variant of a product sells out or the first returns. */
+  /**
+   * Increases when a variant changes, and when the last variant of a product sells out or the first returns.
+   */
   readonly versions = { variants: 0, products: 0 }
   readonly #dirty = new Set<string>()
   /** The last variant that a load of the whole table has read. Null when that has ended. */

@@ -40,7 +40,10 @@ const movesPerStep = 20_000
 
 type Options<K extends string | number> = {
   readonly getKey: (id: number) => K
-  /** Compares two keys. Passed in per key type, because one comparator for strings and numbers is three times slower. */
+  /**
+   * Compares two keys. Passed in per key type, because one comparator for strings and numbers is three times
+   * slower.
+   */
   readonly compareKeys: (a: K, b: K) => number
   readonly getHandle: (id: number) => string
 }
@@ -56,8 +59,8 @@ export class SortedIndex<K extends string | number = string | number> {
   }
 
   /**
-   * Replaces the index with `ids`, by a merge sort that yields after each step. It is stable, so if `ids` are in handle
-   * order, it compares only keys.
+   * Replaces the index with `ids`, by a merge sort that yields after each step. It is stable, so if `ids` are
+   * in handle order, it compares only keys.
    */
   *build(ids: Int32Array, { isInHandleOrder }: { isInHandleOrder: boolean }): Generator<void, void> {
     const { getKey, compareKeys, getHandle } = this.#options
@@ -117,7 +120,10 @@ export class SortedIndex<K extends string | number = string | number> {
     return { key: this.#options.getKey(id), id: this.#options.getHandle(id) }
   }
 
-  /** Returns up to `limit` of `ids`, which must be in index order, after a cursor position (null for the first page). */
+  /**
+   * Returns up to `limit` of `ids`, which must be in index order, after a cursor position (null for the first
+   * page).
+   */
   page(ids: Int32Array, after: CursorPosition | null, limit: number, isDescending: boolean): number[] {
     if (isDescending) {
       const end = after === null ? ids.length : this.#lowerBound(after, ids)

@@ -1,7 +1,10 @@
 import { restoredTextsPerStep } from './cache/parts.ts'
 import { normalize, toHandle } from './text/characters.ts'
 
-/** Interns the values of a column (category, vendor or tag) as small integer codes. Names that differ only in case are one value. */
+/**
+ * Interns the values of a column (category, vendor or tag) as small integer codes. Names that differ only in
+ * case are one value.
+ */
 export class StringPool {
   readonly #codes = new Map<string, number>()
   readonly #codesByHandle = new Map<string, number[]>()

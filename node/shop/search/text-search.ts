@@ -13,7 +13,10 @@ import { findCorrection, splitWord, type WordMatch } from './word-matching.ts'
 const correctedWordsMax = 3
 /** The minimum length of a text that matches as whole parts of a code, and as any substring. */
 const [partsLengthMin, substringLengthMin] = [2, 3]
-/** A substring with a digit and this length is unlikely to be in a code by chance, so it matches even if words do. */
+/**
+ * A substring with a digit and this length is unlikely to be in a code by chance, so it matches even if words
+ * do.
+ */
 const distinctiveLengthMin = 5
 
 /** The result of a search. */
@@ -21,7 +24,10 @@ export type Ranking = {
   /** For each product row id, twice its score, plus 1 if a variant matched, or 0 if it does not match. */
   readonly scores: Uint16Array
   readonly nearest: SearchFallback | null
-  /** What the query can name in a variant: for each clause the terms that satisfy it, and the patterns for codes. */
+  /**
+   * What the query can name in a variant: for each clause the terms that satisfy it, and the patterns for
+   * codes.
+   */
   readonly words: readonly WordMatch[]
   readonly codes: readonly CodePattern[]
 }
@@ -37,7 +43,10 @@ export type SearchSources = {
 /** A part of the query that may be a code, and the clauses that it spans. */
 type CodeQuery = { readonly pattern: CodePattern; readonly first: number; readonly last: number }
 
-/** The outcome of evaluating the clauses once. `most` is the highest number of them that an active product satisfies. */
+/**
+ * The outcome of evaluating the clauses once. `most` is the highest number of them that an active product
+ * satisfies.
+ */
 type Attempt = {
   readonly tally: Tally
   readonly clauses: readonly Clause[]
@@ -45,7 +54,10 @@ type Attempt = {
   readonly most: number
 }
 
-/** Returns the whole query as a code, and its longest word with a digit or else a separator, as in "jumper 88214". */
+/**
+ * Returns the whole query as a code, and its longest word with a digit or else a separator, as in "jumper
+ * 88214".
+ */
 function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
   const whole = { pattern: new CodePattern(text), first: 0, last: tokens.length - 1 }
   const words = [...text.matchAll(/\S{3,}/g)].sort(([one], [other]) => other.length - one.length)
@@ -117,7 +129,10 @@ export class TextSearch {
     return { tally, clauses, matches, most: countClauses(highest) }
   }
 
-  /** Ranks near matches: with corrected spelling, and if need be with only some words. Returns null if there are none. */
+  /**
+   * Ranks near matches: with corrected spelling, and if need be with only some words. Returns null if there
+   * are none.
+   */
   #rankNearMatches(failed: Attempt): Ranking | null {
     const q = this.#correctSpelling(failed)
     const corrected = parseQuery(q)

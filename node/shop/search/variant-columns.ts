@@ -3,7 +3,10 @@ import { ListColumn } from './arrays.ts'
 import type { Part, TakePart } from './cache/parts.ts'
 import { OptionPool } from './option-pool.ts'
 
-/** Finds each variant's options and price in a product's canonical JSON, much faster than parsing it. Within a string, the quotes are escaped. */
+/**
+ * Finds each variant's options and price in a product's canonical JSON, much faster than parsing it. Within a
+ * string, the quotes are escaped.
+ */
 const variantPattern = /"options":(\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\}),"price":\{"amount":(\d+)/g
 /** How many combinations of option values are remembered. Most products repeat the same few. */
 const combinationsMax = 2_000
@@ -14,7 +17,10 @@ export class VariantColumns {
   readonly prices = new ListColumn()
   /** The distinct option values of a product, as codes of `pool`. */
   readonly values = new ListColumn(Int32Array)
-  /** The length of a record, and then a record for each variant: its place in `prices`, and its codes, padded with -1. */
+  /**
+   * The length of a record, and then a record for each variant: its place in `prices`, and its codes, padded
+   * with -1.
+   */
   readonly records = new ListColumn(Int32Array)
   readonly pool = new OptionPool()
   readonly #combinations = new Map<string, number[]>()

@@ -14,7 +14,9 @@ const [optionsMax, valuesMax] = [12, 50]
 /** The products with each option value, by code, and those with a variant that is available. */
 type Counts = { readonly byCode: Int32Array; readonly available: number }
 
-/** Returns whether the variant facets of a query depend on single variants, and not only on whole products. */
+/**
+ * Returns whether the variant facets of a query depend on single variants, and not only on whole products.
+ */
 export function countsVariants(query: ProductQuery): boolean {
   return filtersVariants(query) || query.minPrice !== undefined || query.maxPrice !== undefined
 }
@@ -46,7 +48,10 @@ function countProducts({ variants, soldOut }: ProductColumns, ids: Int32Array): 
   return { byCode, available }
 }
 
-/** A variant counts toward a facet if it passes all filters, or fails only that facet's own. A product counts once. */
+/**
+ * A variant counts toward a facet if it passes all filters, or fails only that facet's own. A product counts
+ * once.
+ */
 function countVariants(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Counts {
   const { records, pool } = columns.variants
   const { starts, values } = records
@@ -83,7 +88,10 @@ function countVariants(columns: ProductColumns, ids: Int32Array, query: ProductQ
   return { byCode, available }
 }
 
-/** Sums the counts of each group of codes, and finds its most frequent code. Ties go by text, so that all nodes agree. */
+/**
+ * Sums the counts of each group of codes, and finds its most frequent code. Ties go by text, so that all
+ * nodes agree.
+ */
 function sumGroups({ texts }: OptionPool, byCode: Int32Array, groupIds: readonly number[]) {
   const totals = new Int32Array(byCode.length)
   const best = new Int32Array(byCode.length)

@@ -5,7 +5,9 @@ import type { ProductQuery } from './product-query.ts'
 /** The filters that one and the same variant must pass. */
 export type VariantFilters = Pick<ProductQuery, 'options' | 'available' | 'minPrice' | 'maxPrice'>
 
-/** One bit per filter that a variant can fail. Each filtered option has one of the bits from `firstOption` on. */
+/**
+ * One bit per filter that a variant can fail. Each filtered option has one of the bits from `firstOption` on.
+ */
 export const variantBits = { price: 1, availability: 2, firstOption: 4 } as const
 
 /** Returns whether a query filters by option or by availability. */
@@ -47,7 +49,10 @@ export class VariantFilter {
       this.#passedBits[code + 1] = valueBits[pool.valueIds[code]!]!
   }
 
-  /** Writes the filters that each variant of a product fails into `misses`, and returns the number of its variants. */
+  /**
+   * Writes the filters that each variant of a product fails into `misses`, and returns the number of its
+   * variants.
+   */
   test(id: number, misses: Int32Array): number {
     const { prices, records } = this.#columns.variants
     const { values } = records

@@ -1,4 +1,7 @@
-/** Finds the terms of the dictionary that a query word stands for. Only the words of active products steer a guess. */
+/**
+ * Finds the terms of the dictionary that a query word stands for. Only the words of active products steer a
+ * guess.
+ */
 
 import { alphabetic, startLength, type TermDictionary } from './index/term-dictionary.ts'
 import { fold, listSpellings } from './text/characters.ts'
@@ -21,8 +24,9 @@ export type QueryWord = {
 }
 
 /**
- * How a term relates to a query word, from best to worst: it is the word as typed, has other accents, is another form, is
- * a compound that ends with the word, may be such a compound, begins with the word, or is a compound with it elsewhere.
+ * How a term relates to a query word, from best to worst: it is the word as typed, has other accents, is
+ * another form, is a compound that ends with the word, may be such a compound, begins with the word, or is a
+ * compound with it elsewhere.
  */
 export type Relation = 'typed' | 'spelling' | 'form' | 'head' | 'guessedHead' | 'prefix' | 'modifier'
 /** The ids of the terms that match a word. Each term has one relation. */
@@ -30,7 +34,9 @@ export type WordMatch = readonly (readonly [relation: Relation, terms: readonly 
 
 /** The minimum length of each part of a compound. */
 const partLengthMin = 3
-/** The minimum length of a word that is found in the middle of compounds. Shorter ones are there by chance. */
+/**
+ * The minimum length of a word that is found in the middle of compounds. Shorter ones are there by chance.
+ */
 const modifierLengthMin = 5
 /** The most letters that an ending adds to a stem. */
 const endingLengthMax = 3
@@ -68,7 +74,10 @@ function findCommonPrefix([first = '', ...others]: readonly string[]): string {
   return first.slice(0, length)
 }
 
-/** Finds compounds by their last part ("Laufschuhe" for "Schuh"), or by another part, in a language that has many. */
+/**
+ * Finds compounds by their last part ("Laufschuhe" for "Schuh"), or by another part, in a language that has
+ * many.
+ */
 function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const { stem, inflect } = dictionary.language
   const spellings = listSpellings(text)
@@ -97,8 +106,8 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
 }
 
 /**
- * Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a word too,
- * or be long if no product has the word itself.
+ * Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a
+ * word too, or be long if no product has the word itself.
  */
 function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
@@ -148,7 +157,10 @@ function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: Query
   })
 }
 
-/** Matches the words of one search, and bounds their cost. The earlier a word is matched, the less it can be limited. */
+/**
+ * Matches the words of one search, and bounds their cost. The earlier a word is matched, the less it can be
+ * limited.
+ */
 export class WordMatcher {
   readonly #dictionary: TermDictionary
   readonly #matches = new Map<string, WordMatch>()
@@ -182,8 +194,8 @@ export function splitWord(dictionary: TermDictionary, text: string): [string, st
 }
 
 /**
- * Returns the closest word by edit distance that an active product has outside its description, or null. Ties go to the
- * word in more products, then alphabetically.
+ * Returns the closest word by edit distance that an active product has outside its description, or null. Ties
+ * go to the word in more products, then alphabetically.
  */
 export function findCorrection(dictionary: TermDictionary, text: string): string | null {
   const typed = fold(text)
@@ -192,7 +204,8 @@ export function findCorrection(dictionary: TermDictionary, text: string): string
   const [letters, firstLetters] = [toLetterMask(typed), toLetterMask(typed.slice(0, startLength - edits))]
   const { terms, folded, labelCounts, letterMasks, startMasks } = dictionary
   let best: { word: string; cost: number; count: number } | null = null
-  // Each typed letter that a word lacks costs at least one edit. In a short word, the first letters rule out more.
+  // Each typed letter that a word lacks costs at least one edit. In a short word, the first letters rule out
+  // more.
   const candidates =
     edits === 1
       ? selectByLetters(startMasks, firstLetters, edits)

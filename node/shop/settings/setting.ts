@@ -1,14 +1,19 @@
 import type { z } from 'zod'
 import type { SecretFields } from '../../util/audit.ts'
 
-/** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
+/**
+ * The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema.
+ */
 export type Setting<Value> = {
   /** Lowercase with hyphens. It is stored, so it must never change. */
   readonly name: string
   readonly schema: z.ZodType<Value>
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
-  /** A stored value that fails validation loses only the invalid parts. Not for a setting that a missing part makes unsafe. */
+  /**
+   * A stored value that fails validation loses only the invalid parts. Not for a setting that a missing part
+   * makes unsafe.
+   */
   readonly isDivisible?: boolean
   /** Raises its limit to `largeSettingSizeBytesMax`. The settings of one write must fit in a log entry. */
   readonly isLarge?: boolean

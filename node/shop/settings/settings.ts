@@ -55,7 +55,8 @@ export class SettingsService {
   /**
    * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new
    * revision. Writing the current value succeeds whatever the revision, so a retry does.
-   * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
+   * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or
+   * `outcome-unknown`.
    */
   async write<Value>(setting: Setting<Value>, value: NoInfer<Value>, revision: number): Promise<number> {
     const { codec } = this.#get(setting)
@@ -63,8 +64,8 @@ export class SettingsService {
   }
 
   /**
-   * Performs an optimistic read-modify-write, calling `change` again after a conflict, and returns the new value. An
-   * unchanged value is also proposed, because the local replica may be stale. Throws like `write`.
+   * Performs an optimistic read-modify-write, calling `change` again after a conflict, and returns the new
+   * value. An unchanged value is also proposed, because the local replica may be stale. Throws like `write`.
    */
   async update<Value>(setting: Setting<Value>, change: (newest: Value) => Value): Promise<Value> {
     return (await this.#records.write((batch) => this.edit(batch, setting, change))).value
@@ -80,7 +81,10 @@ export class SettingsService {
     return next
   }
 
-  /** Calls `write` with the local value, and again with a newer one while it fails on another writer's revision. */
+  /**
+   * Calls `write` with the local value, and again with a newer one while it fails on another writer's
+   * revision.
+   */
   async readModifyWrite<Value, Result>(
     read: () => SettingValue<Value>,
     write: (current: SettingValue<Value>) => Promise<Result>,

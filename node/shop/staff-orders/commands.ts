@@ -32,7 +32,10 @@ const createBody = editBody.extend({ id: orderIdSchema })
 
 type Outcome = ApplyOutcome<OrderRecord>
 
-/** Returns a draft with its order and its customer, or null if that order is unknown. A new customer is a guest without a session. */
+/**
+ * Returns a draft with its order and its customer, or null if that order is unknown. A new customer is a
+ * guest without a session.
+ */
 export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)

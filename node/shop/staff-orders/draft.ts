@@ -1,4 +1,7 @@
-/** What staff enter to create, edit or exchange an order. Amounts are in minor units, and include tax only if prices do. */
+/**
+ * What staff enter to create, edit or exchange an order. Amounts are in minor units, and include tax only if
+ * prices do.
+ */
 
 import { z } from 'zod'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
@@ -32,14 +35,22 @@ export const draftSchema = z.object({
         unitPrice: priceAmountSchema.optional(),
         /** By default that of the edited line, or of a returned one with the variant. */
         metadata: metadataSchema.optional(),
-        /** The index of the edited order's line that this one continues. By default, the first unused one of the variant. */
+        /**
+         * The index of the edited order's line that this one continues. By default, the first unused one of
+         * the variant.
+         */
         line: z.int().min(0).optional(),
       }),
     )
     .max(orderLinesMax),
-  /** By default that of the order that is edited or exchanged, or else the first. With a price, it may be any name. */
+  /**
+   * By default that of the order that is edited or exchanged, or else the first. With a price, it may be any
+   * name.
+   */
   shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
-  /** By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free. */
+  /**
+   * By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free.
+   */
   shippingPrice: priceAmountSchema.optional(),
   /** An edit keeps its order's code unless this is null or another. */
   discountCode: discountCodeSchema.nullable().optional(),

@@ -193,7 +193,9 @@ function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId
   return units
 }
 
-/** Returns what a draft becomes at the instant `at`, and the first reason to refuse it. It changes nothing. */
+/**
+ * Returns what a draft becomes at the instant `at`, and the first reason to refuse it. It changes nothing.
+ */
 export function planDraft(tables: OrderRows, subject: Subject, at: string): DraftPlan {
   const { draft, base } = subject
   const edited = getEdited(subject)

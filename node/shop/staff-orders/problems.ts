@@ -27,7 +27,10 @@ export function findEditProblem(order: OrderRecord): Message | null {
   return isFull ? withValues('an order has at most {count} edits', { count: editsMax }) : null
 }
 
-/** Returns the units of each line that the customer has. An order that is complete also has those that needed no parcel. */
+/**
+ * Returns the units of each line that the customer has. An order that is complete also has those that needed
+ * no parcel.
+ */
 export function countExchangeable(order: OrderRecord): readonly number[] {
   return order.status === 'shipped' ? getRemainder(order).quantities : countReturnable(order)
 }

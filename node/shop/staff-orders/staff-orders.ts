@@ -17,7 +17,10 @@ const previewQuery = query('order-preview', {
   response: previewSchema.nullable(),
 })
 
-/** Hashes a draft in the order of its schema. The default payment method is left out, because it may change between retries. */
+/**
+ * Hashes a draft in the order of its schema. The default payment method is left out, because it may change
+ * between retries.
+ */
 function hashDraft({
   paymentMethod: _paymentMethod,
   ignorePacking: _ignorePacking,
@@ -48,7 +51,10 @@ export class StaffOrderService {
     })
   }
 
-  /** Prices and checks a draft, and changes nothing. @throws `not-found` for an unknown order, `no-primary` */
+  /**
+   * Prices and checks a draft, and changes nothing.
+   * @throws `not-found` for an unknown order, `no-primary`
+   */
   async preview(draft: Draft): Promise<Preview> {
     const preview = await this.#log.query(previewQuery, draft)
     if (preview === null) throw new SoukError('not-found', 'there is no such order')
@@ -57,8 +63,8 @@ export class StaffOrderService {
 
   /**
    * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
-   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key, `not-found`,
-   * `precondition-failed`, `no-primary`, `outcome-unknown`
+   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
+   * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
    */
   async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
     const id = computeOrderId(`staff ${by}` as UserId, key)
@@ -70,7 +76,10 @@ export class StaffOrderService {
     return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
   }
 
-  /** E-mails the customer how to pay what is due, once per `command`. @throws `conflict`, `not-found`, `no-primary` */
+  /**
+   * E-mails the customer how to pay what is due, once per `command`.
+   * @throws `conflict`, `not-found`, `no-primary`
+   */
   async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
     await this.#log.propose(requestPayment, command ?? this.#log.freshCommandId(), { order })
   }

@@ -30,7 +30,10 @@ function requireLasting({ ends }: Staff): void {
   if (ends !== null) throw new SoukError('forbidden', 'an API key that expires can’t give people access')
 }
 
-/** Checks the rules that hold for every change of the list, and cancels the invitations of those who no longer may invite. */
+/**
+ * Checks the rules that hold for every change of the list, and cancels the invitations of those who no longer
+ * may invite.
+ */
 function applyRules(before: readonly Person[], after: readonly Person[]): Person[] {
   const hasOwner = (people: readonly Person[], id?: string): boolean =>
     people.some((one) => one.id === id && one.role === 'owner')
@@ -96,7 +99,9 @@ export class People {
     return this.requiresPasskeys() && passkeys.length === 0
   }
 
-  /** Returns whether the list comes from a restore or recovery, and so may have people who were removed since. */
+  /**
+   * Returns whether the list comes from a restore or recovery, and so may have people who were removed since.
+   */
   needsReview(): boolean {
     return this.list().length > 0 && this.#read().cluster !== this.#needs.users.cluster()
   }
@@ -107,7 +112,10 @@ export class People {
     return Math.max(records.revision(personRecords), settings.read(staffSetting).revision)
   }
 
-  /** Adds a person with an invitation. @throws `invalid-request`, `conflict` or `forbidden` */
+  /**
+   * Adds a person with an invitation.
+   * @throws `invalid-request`, `conflict` or `forbidden`
+   */
   async invite(fields: PersonFields, by: Staff): Promise<Person> {
     requireLasting(by)
     const person = { ...this.#create(fields), invitation: this.#createInvitation(by) }
@@ -115,7 +123,10 @@ export class People {
     return person
   }
 
-  /** Adds the first owner, who needs no invitation. @throws `invalid-request`, `conflict` or `forbidden` */
+  /**
+   * Adds the first owner, who needs no invitation.
+   * @throws `invalid-request`, `conflict` or `forbidden`
+   */
   async createOwner(fields: Omit<PersonFields, 'role'>, passwordHash: string, by: Staff): Promise<Person> {
     requireLasting(by)
     const person = { ...this.#create({ ...fields, role: 'owner' }), passwordHash, joinedAt: this.now() }
@@ -126,13 +137,19 @@ export class People {
     return person
   }
 
-  /** Changes a person's name or role. @throws `not-found`, `invalid-request`, `conflict` or `forbidden` */
+  /**
+   * Changes a person's name or role.
+   * @throws `not-found`, `invalid-request`, `conflict` or `forbidden`
+   */
   async update(id: string, fields: Partial<Omit<PersonFields, 'email'>>, by: Staff): Promise<Person> {
     if (fields.role !== undefined) requireLasting(by)
     return await this.#changePerson(id, () => fields)
   }
 
-  /** Ends a person's password, passkeys, sessions and links, and invites them again. @throws `not-found`, `conflict` or `forbidden` */
+  /**
+   * Ends a person's password, passkeys, sessions and links, and invites them again.
+   * @throws `not-found`, `conflict` or `forbidden`
+   */
   async reset(id: string, by: Staff): Promise<Person> {
     requireLasting(by)
     if (id === by.id) throw new SoukError('conflict', 'change your own login in your profile')
@@ -140,12 +157,18 @@ export class People {
     return await this.#changePerson(id, ({ version }) => ({ ...cleared, version: version + 1 }))
   }
 
-  /** Removes a person. Succeeds for an unknown id, so that a retry is idempotent. @throws `conflict` for the last owner */
+  /**
+   * Removes a person. Succeeds for an unknown id, so that a retry is idempotent.
+   * @throws `conflict` for the last owner
+   */
   async remove(id: string): Promise<void> {
     await this.#change(({ people }) => ({ people: people.filter((person) => person.id !== id) }))
   }
 
-  /** Changes the person's own credentials, unless their sessions have ended since `seen`. @throws `unauthorized` then */
+  /**
+   * Changes the person's own credentials, unless their sessions have ended since `seen`.
+   * @throws `unauthorized` then
+   */
   async changeOwn(seen: Person, change: (person: Person) => Partial<Person>): Promise<Person> {
     return await this.#changePerson(seen.id, (person, { requiresPasskeys }) => {
       if (person.version !== seen.version || (person.passwordHash ?? person.invitation) === null)
@@ -157,7 +180,10 @@ export class People {
     })
   }
 
-  /** @throws `conflict` unless passkeys are known to work: for the owner who asks, or for any owner if a key asks */
+  /**
+   * @throws `conflict` unless passkeys are known to work: for the owner who asks, or for any owner if a key
+   * asks
+   */
   async setRequiresPasskeys(requiresPasskeys: boolean, by: Staff): Promise<void> {
     await this.#change(({ people }) => {
       const owners = people.filter(({ id, role }) => (by.kind === 'person' ? id === by.id : role === 'owner'))

@@ -20,7 +20,10 @@ const rowSchema = z.object({
 })
 type Row = z.infer<typeof rowSchema>
 
-/** Replicates to non-voters which variants are sold out or on backorder. A page holds every variant of the largest order, update or import. */
+/**
+ * Replicates to non-voters which variants are sold out or on backorder. A page holds every variant of the
+ * largest order, update or import.
+ */
 export const availabilityChanges = tableChanges({
   kind: 'availability',
   label: 'sold-out variants',
@@ -37,8 +40,8 @@ const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS sold
   backorder_threshold AS backorderThreshold, is_low AS isLow, revision FROM availability`
 
 /**
- * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low or allowed
- * overselling. `revision` is the log index of the row's last change.
+ * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low
+ * or allowed overselling. `revision` is the log index of the row's last change.
  */
 export class AvailabilityTable {
   readonly #connection: Connection

@@ -35,7 +35,9 @@ function meetsPreconditions(
 
 type StoredLevels = { readonly levels: ([quantity: number, allowsOversell: number] | null)[] }
 
-/** Changes the stock of some variants: all of them, or none. The result is their new stock, in the same order. */
+/**
+ * Changes the stock of some variants: all of them, or none. The result is their new stock, in the same order.
+ */
 export const updateStock = command('stock.update', {
   level: 1,
   body: z.object({ changes: z.array(stockChangeSchema).min(1).max(stockChangesMax) }),
@@ -87,8 +89,9 @@ export const updateStock = command('stock.update', {
 })
 
 /**
- * Like `catalog.write`, and also sets the stock of the variants of each accepted change. Both happen in one log entry, so
- * no order can buy a new variant before it has its stock. `importId` is the same for all batches and retries of one import.
+ * Like `catalog.write`, and also sets the stock of the variants of each accepted change. Both happen in one
+ * log entry, so no order can buy a new variant before it has its stock. `importId` is the same for all
+ * batches and retries of one import.
  */
 export const importProducts = command('stock.import', {
   level: 1,

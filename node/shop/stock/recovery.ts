@@ -6,9 +6,9 @@ const threshold = '(SELECT backorder_threshold FROM availability WHERE variant =
 const inCatalog = 'variant IN (SELECT id FROM variants)'
 
 /**
- * Makes the missing or outdated stock of a recovered non-voter agree with its `availability`. A sold-out variant is tracked
- * with 0, and one that oversells with its units in stock. One that has become available again is not tracked, because its quantity is lost. It scans both tables, so the
- * node must be stopped.
+ * Makes the missing or outdated stock of a recovered non-voter agree with its `availability`. A sold-out
+ * variant is tracked with 0, and one that oversells with its units in stock. One that has become available
+ * again is not tracked, because its quantity is lost. It scans both tables, so the node must be stopped.
  */
 export function recoverStock(connection: Connection): void {
   connection.run(`DELETE FROM stock

@@ -51,7 +51,9 @@ type ImportOptions = {
   readonly ownVersion: number
 }
 
-/** Reads and changes stock. Quantities are on the voters, and every node knows which variants are sold out. */
+/**
+ * Reads and changes stock. Quantities are on the voters, and every node knows which variants are sold out.
+ */
 export class StockService {
   readonly #context: Core<StockRows>
   readonly #catalog: CatalogService
@@ -80,7 +82,9 @@ export class StockService {
     log.handleQuery(pageQuery, ({ filter, after, limit }) => shop.stock.page(filter, after, limit))
   }
 
-  /** Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second. */
+  /**
+   * Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second.
+   */
   isSoldOut(variant: VariantId): boolean {
     return this.#isSoldOut(variant)
   }
@@ -90,25 +94,38 @@ export class StockService {
     return this.#isBackordered(variant)
   }
 
-  /** Returns whether a variant has five units or fewer left, and then sells out. It reads the local replica. */
+  /**
+   * Returns whether a variant has five units or fewer left, and then sells out. It reads the local replica.
+   */
   isLow(variant: VariantId): boolean {
     return this.#isLow(variant)
   }
 
-  /** Returns how many of `quantity` units would be on backorder. It reads the local replica, and is not for cached pages. */
+  /**
+   * Returns how many of `quantity` units would be on backorder. It reads the local replica, and is not for
+   * cached pages.
+   */
   countBackordered(variant: VariantId, quantity: number): number {
     return countBackordered(this.#context.shop.availability.getBackorderThreshold(variant), quantity)
   }
 
-  /** Returns today's start in UTC, in Unix milliseconds. A cached page that reads it lasts until the day ends. */
+  /**
+   * Returns today's start in UTC, in Unix milliseconds. A cached page that reads it lasts until the day ends.
+   */
   readonly todayMs = trackValue(() => Math.floor(this.#context.clusterTime.calendarMs() / dayMs) * dayMs)
 
-  /** Returns whether any variant was ever sold out, low or allowed overselling. If not, none is sold out or on backorder. */
+  /**
+   * Returns whether any variant was ever sold out, low or allowed overselling. If not, none is sold out or on
+   * backorder.
+   */
   wasAnySoldOut(): boolean {
     return this.#wasAnySoldOut()
   }
 
-  /** Returns the stock of the variants, in the same order, by one linearizable read per 2,048. @throws `no-primary` */
+  /**
+   * Returns the stock of the variants, in the same order, by one linearizable read per 2,048.
+   * @throws `no-primary`
+   */
   async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {
     const levels: VariantStock[] = []
     for (let at = 0; at < variants.length; at += variantsMax) {
@@ -118,7 +135,10 @@ export class StockService {
     return levels
   }
 
-  /** Returns up to 500 tracked variants whose ids follow `after`, in order, by a linearizable read. @throws `no-primary` */
+  /**
+   * Returns up to 500 tracked variants whose ids follow `after`, in order, by a linearizable read.
+   * @throws `no-primary`
+   */
   async listTracked(
     filter: TrackedFilter,
     after: string,
@@ -129,8 +149,10 @@ export class StockService {
   }
 
   /**
-   * Applies up to 500 changes atomically, and returns the new stock in the same order. Idempotent per `command` for 24 hours.
-   * @throws `precondition-failed` with `conflicts`, `not-found` with `variants`, `conflict`, `no-primary`, `outcome-unknown`
+   * Applies up to 500 changes atomically, and returns the new stock in the same order. Idempotent per
+   * `command` for 24 hours.
+   * @throws `precondition-failed` with `conflicts`, `not-found` with `variants`, `conflict`, `no-primary`,
+   * `outcome-unknown`
    */
   async update(changes: readonly StockChange[], command?: CommandId): Promise<(StockLevel | null)[]> {
     const { log } = this.#context
@@ -138,7 +160,10 @@ export class StockService {
     return await log.propose(updateStock, id, { changes: [...changes] }, { waitLocal: true })
   }
 
-  /** Commits product changes with the stock of up to 2,048 variants. Otherwise it is like `CatalogService.change`. */
+  /**
+   * Commits product changes with the stock of up to 2,048 variants. Otherwise it is like
+   * `CatalogService.change`.
+   */
   async import(
     products: readonly ImportedProduct[],
     command: CommandId,

@@ -77,7 +77,9 @@ export class StockTable {
     return rows.flatMap(({ variant }) => this.getItem(variant) ?? [])
   }
 
-  /** Adds the units that an order gives back or, if negative, takes. Ignores a variant that is not tracked. */
+  /**
+   * Adds the units that an order gives back or, if negative, takes. Ignores a variant that is not tracked.
+   */
   add(variant: VariantId, delta: number, index: LogIndex): void {
     const before = this.get(variant)
     if (before !== null) this.#write(variant, before, { ...before, quantity: before.quantity + delta }, index)
@@ -89,8 +91,9 @@ export class StockTable {
   }
 
   /**
-   * Stores the stock from a file, and returns whether that changed it. A retry of the same import within a day does nothing,
-   * or it would undo the orders since. Command ids don't suffice for that, because a retry may form other batches.
+   * Stores the stock from a file, and returns whether that changed it. A retry of the same import within a
+   * day does nothing, or it would undo the orders since. Command ids don't suffice for that, because a retry
+   * may form other batches.
    */
   import(
     variant: VariantId,
@@ -123,8 +126,9 @@ export class StockTable {
   }
 
   /**
-   * Deletes the stock of deleted variants. Their availability stays, because one entry may delete more variants than a page
-   * of it holds. So an id that was sold out or allowed overselling when it was deleted is the same when a client uses it again.
+   * Deletes the stock of deleted variants. Their availability stays, because one entry may delete more
+   * variants than a page of it holds. So an id that was sold out or allowed overselling when it was deleted
+   * is the same when a client uses it again.
    */
   #followCatalog(before: Product | null, after: Product | null): void {
     if (this.#isUsed.get() === 0 && this.#availability.newestIndex() === 0) return

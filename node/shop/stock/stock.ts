@@ -9,7 +9,10 @@ import { variantReferenceShape, variantsMax } from '../catalog/variant.ts'
 export const stockQuantityMax = 1_000_000_000
 /** The most variants in one stock update. */
 export const stockChangesMax = 500
-/** Stock is low at this quantity and below, and only then are shoppers told the number. The index `stock_low` has the same number. */
+/**
+ * Stock is low at this quantity and below, and only then are shoppers told the number. The index `stock_low`
+ * has the same number.
+ */
 export const lowQuantityMax = 5
 
 /** Schema of a quantity that staff set, add or subtract. */
@@ -50,7 +53,9 @@ export type VariantStock = z.infer<typeof variantStockSchema>
 /** A variant whose precondition failed, with its current quantity, which is null if it is not tracked. */
 export type StockConflict = { readonly variant: VariantId; readonly quantity: number | null }
 
-/** Schema of a variant with its stock and with what staff know it by. `title` includes the product's title. */
+/**
+ * Schema of a variant with its stock and with what staff know it by. `title` includes the product's title.
+ */
 export const stockItemSchema = variantStockSchema.extend({
   sku: skuSchema.nullable(),
   handle: handleSchema,
@@ -75,7 +80,9 @@ export type TrackedFilter = z.infer<typeof trackedFilterSchema>
 export const importedStockSchema = z.union([
   /** The variant is not tracked. */
   z.literal('untracked'),
-  /** The variant can be ordered, but the file has no quantity. Tracking stops only if the variant is sold out. */
+  /**
+   * The variant can be ordered, but the file has no quantity. Tracking stops only if the variant is sold out.
+   */
   z.literal('available'),
   /** Only a `quantity` starts tracking. */
   z.object({ quantity: stockQuantitySchema.optional(), allowsOversell: z.boolean().optional() }),
@@ -83,7 +90,10 @@ export const importedStockSchema = z.union([
 /** What a file says about the stock of one variant. */
 export type ImportedStock = z.infer<typeof importedStockSchema>
 
-/** Schema of the stock of each variant in a product change, in the same order. Null leaves a variant's stock as it is. */
+/**
+ * Schema of the stock of each variant in a product change, in the same order. Null leaves a variant's stock
+ * as it is.
+ */
 export const importedStocksSchema = z.array(importedStockSchema.nullable()).max(variantsMax)
 /** Schema of a product change with the stock of the variants that it names. */
 export const importedProductSchema = z.object({
@@ -106,7 +116,10 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
   return one?.quantity === other?.quantity && one?.allowsOversell === other?.allowsOversell
 }
 
-/** Schema of a variant of which an order wants more than the `available` units. They are null unless the stock is low. */
+/**
+ * Schema of a variant of which an order wants more than the `available` units. They are null unless the stock
+ * is low.
+ */
 export const shortageSchema = z.object({
   ...variantReferenceShape,
   requested: z.int(),

@@ -119,7 +119,10 @@ export class ThemeService {
     })
   }
 
-  /** Drops the changes that `editor` may make. @throws `precondition-failed` */
+  /**
+   * Drops the changes that `editor` may make.
+   * @throws `precondition-failed`
+   */
   async discardDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
     await this.#records.write((batch) => this.#takeChanges(batch, editor, revision))
   }

@@ -10,7 +10,10 @@ import {
 import { defineSenderRpcs } from '../events/delivery/senders.ts'
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
-/** Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to `name`. */
+/**
+ * Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to
+ * `name`.
+ */
 export const webhookReportRpc = rpc('webhook-report', {
   request: z.object({ name: text().regex(webhookNamePattern).nullable() }),
   response: z.object({

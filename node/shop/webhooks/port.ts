@@ -7,7 +7,10 @@ export type OutgoingPost = {
   readonly body: string
 }
 
-/** The status and the start of the response body. If there was no response, `status` is null and `text` is the error. */
+/**
+ * The status and the start of the response body. If there was no response, `status` is null and `text` is the
+ * error.
+ */
 export type PostResponse = { readonly status: number | null; readonly text: string }
 
 /** The time limit of one request. The Standard Webhooks specification recommends 15 to 30 seconds. */
@@ -16,7 +19,10 @@ export const postTimeoutMs = 15_000
 /** Sends an HTTP POST. Never rejects, and resolves within `postTimeoutMs`. */
 export type Post = (request: OutgoingPost) => Promise<PostResponse>
 
-/** Returns why `Post` would refuse the URL, or null if it is allowed. Never rejects, and resolves within a bounded time. */
+/**
+ * Returns why `Post` would refuse the URL, or null if it is allowed. Never rejects, and resolves within a
+ * bounded time.
+ */
 export type CheckUrl = (url: string) => Promise<string | null>
 
 /** What the process injects into the webhooks module. */
@@ -24,8 +30,8 @@ export type WebhookPorts = {
   readonly post: Post
   readonly checkUrl: CheckUrl
   /**
-   * Builds an event's payload. `mayHaveLinks` allows password reset links in it, and is true only if the webhook subscribes
-   * to that exact event type.
+   * Builds an event's payload. `mayHaveLinks` allows password reset links in it, and is true only if the
+   * webhook subscribes to that exact event type.
    */
   readonly serializeEvent: (event: FeedEvent, mayHaveLinks: boolean) => object
 }

@@ -12,7 +12,10 @@ export function generateSecret(random: Random): string {
   return `${prefix}${Buffer.from(random.bytes(secretSizeBytes)).toString('base64')}`
 }
 
-/** Returns the signature headers, with one HMAC-SHA256 per secret for rotation. `id` must be stable across retries. */
+/**
+ * Returns the signature headers, with one HMAC-SHA256 per secret for rotation. `id` must be stable across
+ * retries.
+ */
 export function signedHeaders(
   id: string,
   body: string,

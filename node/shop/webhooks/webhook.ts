@@ -3,7 +3,10 @@ import { text } from '../../util/id-schemas.ts'
 import { readerNamePattern, runSchema, type ReaderState } from '../events/delivery/delivery.ts'
 import { defineRecords } from '../records/kind.ts'
 
-/** Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the log. */
+/**
+ * Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the
+ * log.
+ */
 export const webhooksMax = 20
 /** The valid names of a webhook. */
 export const webhookNamePattern = readerNamePattern
@@ -34,7 +37,10 @@ const webhookSchema = z.object({
     .max(webhookSecretsMax),
   /** Each replay of events starts a new run. */
   run: runSchema,
-  /** When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled it. */
+  /**
+   * When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled
+   * it.
+   */
   disabled: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
 })
 /** The stored configuration of a webhook. */

@@ -74,8 +74,8 @@ export class WebhookService {
   }
 
   /**
-   * Creates or updates a webhook. Returns the secret of a new webhook, otherwise null. A new webhook receives only future
-   * events. With `idempotencyKey`, the webhook must be new, and a retry returns the same secret.
+   * Creates or updates a webhook. Returns the secret of a new webhook, otherwise null. A new webhook receives
+   * only future events. With `idempotencyKey`, the webhook must be new, and a retry returns the same secret.
    * @throws SoukError `conflict`, or `invalid-request` for a URL that delivery would refuse.
    */
   async save(
@@ -113,7 +113,10 @@ export class WebhookService {
     await this.#update(name, () => null)
   }
 
-  /** Rotates the secret and returns the new one. The old secret keeps signing for a day. @throws SoukError `not-found` */
+  /**
+   * Rotates the secret and returns the new one. The old secret keeps signing for a day.
+   * @throws SoukError `not-found`
+   */
   async rotateSecret(name: string): Promise<string> {
     const { random, clusterTime } = this.#context
     const secret = generateSecret(random)
@@ -129,13 +132,19 @@ export class WebhookService {
     return secret
   }
 
-  /** Redelivers all events after a feed cursor. @throws SoukError `not-found`, `too-old`, `other-timeline` */
+  /**
+   * Redelivers all events after a feed cursor.
+   * @throws SoukError `not-found`, `too-old`, `other-timeline`
+   */
   async replay(name: string, after: number | 'latest' | null): Promise<void> {
     const cursor = await this.#resolveCursor(after)
     await this.#updateExisting(name, (webhook) => ({ ...webhook, run: this.#newRun(cursor) }))
   }
 
-  /** Sends a `webhook.test` event from this node. @throws SoukError `not-found` */
+  /**
+   * Sends a `webhook.test` event from this node.
+   * @throws SoukError `not-found`
+   */
   async test(name: string): Promise<Delivery> {
     const webhook = this.#get(name)
     if (webhook === null) throw notFoundError(name)
@@ -182,7 +191,10 @@ export class WebhookService {
     })
   }
 
-  /** Stores the result of `edit` as the named webhook (null means none). Calls `edit` again after a write conflict. */
+  /**
+   * Stores the result of `edit` as the named webhook (null means none). Calls `edit` again after a write
+   * conflict.
+   */
   async #update(name: string, edit: (webhook: Webhook | null) => Webhook | null): Promise<void> {
     await this.#context.records.write((batch) => {
       const after = edit(this.#get(name))
@@ -198,7 +210,10 @@ export class WebhookService {
     }
   }
 
-  /** Asks all members about webhooks. The primary reports delivery state; former primaries report past deliveries. */
+  /**
+   * Asks all members about webhooks. The primary reports delivery state; former primaries report past
+   * deliveries.
+   */
   async #collectReports(name: string | null): Promise<Report[]> {
     return [this.#report(name), ...(await collectReports(this.#context, webhookReportRpc, { name }))]
   }

@@ -18,14 +18,16 @@ const hourlyShortReceiptsMax = 20
 /** The most withdrawals that are linked to one order or account, which bounds its reads and its erasure. */
 const linkedMax = 100
 
-/** The withdrawal period. It is in the body, because the state machine does not read the merchant's settings. */
+/**
+ * The withdrawal period. It is in the body, because the state machine does not read the merchant's settings.
+ */
 const periodDaysSchema = z.int().min(0).max(365)
 
 type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
 
 /**
- * Returns the columns that link a withdrawal to an order. The period begins on the day after delivery, which is estimated
- * from the day of the last shipment and the method's longest delivery time.
+ * Returns the columns that link a withdrawal to an order. The period begins on the day after delivery, which
+ * is estimated from the day of the last shipment and the method's longest delivery time.
  */
 function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
   const order = id === null ? null : rows.orders.get(id)
@@ -60,7 +62,9 @@ function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex
 /** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
 export const receiveWithdrawal = command('withdrawal.receive', {
   level: 1,
-  /** The proposer computes `emailKey` and `order`, because comparing addresses depends on the Unicode version. */
+  /**
+   * The proposer computes `emailKey` and `order`, because comparing addresses depends on the Unicode version.
+   */
   body: z.object({
     id: withdrawalIdSchema,
     statement: statementSchema,
@@ -118,7 +122,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
-    // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so that is harmless.
+    // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so
+    // that is harmless.
     for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },

@@ -4,7 +4,9 @@ import { orderIdSchema, text } from '../../util/id-schemas.ts'
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
 
-/** Schema of a withdrawal's id. It has the form of an order's id, so that an erasure records both in one list. */
+/**
+ * Schema of a withdrawal's id. It has the form of an order's id, so that an erasure records both in one list.
+ */
 export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
 
 /** Schema of what the consumer declared. Anybody can submit one, so none of it is verified. */
@@ -26,14 +28,20 @@ export const withdrawalSchema = z.object({
   receivedAt: text(),
   /** Absent if it was erased. */
   statement: statementSchema.optional(),
-  /** The order with the statement's number and e-mail address, or the one that staff assigned. For staff only. */
+  /**
+   * The order with the statement's number and e-mail address, or the one that staff assigned. For staff only.
+   */
   order: z.object({ id: orderIdSchema, number: text() }).nullable(),
-  /** Whether it arrived after the withdrawal period, as far as the shop can tell without the day of delivery. For staff only. */
+  /**
+   * Whether it arrived after the withdrawal period, as far as the shop can tell without the day of delivery.
+   * For staff only.
+   */
   isLate: z.boolean(),
   /**
-   * The receipt to mail, so that the form can't be used to send spam. `full` repeats the statement, and goes to the address
-   * of an order. `short` goes to any other address, and must contain no text that the sender typed, except for an order
-   * number (`parseOrderNumber`). `none` means that a limit was reached: neither the consumer nor the merchant gets a mail.
+   * The receipt to mail, so that the form can't be used to send spam. `full` repeats the statement, and goes
+   * to the address of an order. `short` goes to any other address, and must contain no text that the sender
+   * typed, except for an order number (`parseOrderNumber`). `none` means that a limit was reached: neither
+   * the consumer nor the merchant gets a mail.
    */
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */

@@ -63,7 +63,8 @@ export class WithdrawalService {
   }
 
   /**
-   * Records a withdrawal, and returns when it was first received. The result does not tell whether an order matched.
+   * Records a withdrawal, and returns when it was first received. The result does not tell whether an order
+   * matched.
    * @throws `no-primary`, `outcome-unknown`
    */
   async receive({ orderNumber, ...submission }: Submission): Promise<string> {
@@ -76,12 +77,18 @@ export class WithdrawalService {
     return (await this.#context.log.submit(receiveWithdrawal, body)).receivedAt
   }
 
-  /** Resolves or reopens a withdrawal, or assigns its order. Idempotent. @throws `not-found`, and like `receive` */
+  /**
+   * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
+   * @throws `not-found`, and like `receive`
+   */
   async update(id: string, change: Change): Promise<void> {
     await this.#context.log.submit(updateWithdrawal, { id, ...change })
   }
 
-  /** Returns a withdrawal. @throws `not-found`, `no-primary` */
+  /**
+   * Returns a withdrawal.
+   * @throws `not-found`, `no-primary`
+   */
   async get(id: string): Promise<Withdrawal> {
     const found = await this.#context.log.query(getQuery, { id })
     if (found === null) throw new SoukError('not-found', 'there is no such withdrawal')
@@ -96,7 +103,10 @@ export class WithdrawalService {
     return await this.#context.log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
   }
 
-  /** Returns the number of open withdrawals, at most `openCountMax`. @throws `no-primary` */
+  /**
+   * Returns the number of open withdrawals, at most `openCountMax`.
+   * @throws `no-primary`
+   */
   async countOpen(): Promise<number> {
     return await this.#context.log.query(openCountQuery, {})
   }

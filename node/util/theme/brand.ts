@@ -39,7 +39,10 @@ export const logoFiles = {
 export type LogoField = keyof typeof logoFiles
 /** The size limit of the brand as JSON. */
 export const brandSizeBytesMax = 512 * 1024
-/** The size limit of the branding form. It far exceeds the logo limit, so a big logo gets a readable form error. */
+/**
+ * The size limit of the branding form. It far exceeds the logo limit, so a big logo gets a readable form
+ * error.
+ */
 export const brandFormSizeBytesMax = 16 * 1024 * 1024
 
 function defineBrand(object: typeof z.object) {
@@ -82,7 +85,9 @@ function defineBrand(object: typeof z.object) {
   }).partial()
 }
 
-/** The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields are ignored. */
+/**
+ * The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields are ignored.
+ */
 export const brandSchema = defineBrand(z.object)
 /** The brand in a request body or a theme directory. Unknown fields are rejected. */
 export const brandBody = defineBrand(z.strictObject as typeof z.object)
@@ -95,8 +100,8 @@ const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as
 export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
 
 /**
- * Merges the defaults, `theme` and `brand`, in rising precedence. Texts are merged per key. A dark logo counts only
- * beside a logo, and the theme's only beside the theme's logo.
+ * Merges the defaults, `theme` and `brand`, in rising precedence. Texts are merged per key. A dark logo
+ * counts only beside a logo, and the theme's only beside the theme's logo.
  */
 export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   const texts = { ...theme.texts, ...brand.texts }

@@ -1,4 +1,6 @@
-/** The styles that a merchant starts from. Each loads one font file, which keeps a first visit under 70 kB. */
+/**
+ * The styles that a merchant starts from. Each loads one font file, which keeps a first visit under 70 kB.
+ */
 export const presets = {
   modern: {
     headingFont: 'Figtree',

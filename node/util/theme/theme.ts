@@ -218,7 +218,8 @@ function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> 
 }
 
 /**
- * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id for each section.
+ * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id
+ * for each section.
  * @throws `invalid-request`
  */
 export function checkTheme(

@@ -51,8 +51,8 @@ export function toPositions({ items }: { readonly items: readonly string[] }): n
 }
 
 /**
- * Returns the mean precision at 5 and the mean reciprocal rank. If a query has fewer than five relevant products, its
- * precision is relative to their number, so that a perfect engine reaches 1.
+ * Returns the mean precision at 5 and the mean reciprocal rank. If a query has fewer than five relevant
+ * products, its precision is relative to their number, so that a perfect engine reaches 1.
  */
 export async function measureQuality(engine: Engine, shops: readonly JudgedShop[]) {
   let [count, precisions, reciprocalRanks] = [0, 0, 0]

@@ -1,4 +1,7 @@
-/** Judged queries over a real catalog. Rules decide what is relevant, and they use nothing of the search engine. */
+/**
+ * Judged queries over a real catalog. Rules decide what is relevant, and they use nothing of the search
+ * engine.
+ */
 
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
@@ -98,7 +101,9 @@ const rules: readonly Rule[] = [
   ['purse', kinds.bag],
 ]
 
-/** Words that may follow the kind in a title without naming another kind, as "Poster" does in "Guitar Poster". */
+/**
+ * Words that may follow the kind in a title without naming another kind, as "Poster" does in "Guitar Poster".
+ */
 const fillers =
   'set|duo|trio|pair|collection|kit|bundle|pack|ensemble|assortment|pro|deluxe|delight|cluster|\\d+k?|with .*'
 

@@ -1,6 +1,6 @@
 /**
- * Checks input handling and access control (P9, P10): malformed and unauthorized requests are rejected, users are isolated,
- * and a revoked token is rejected everywhere within a second.
+ * Checks input handling and access control (P9, P10): malformed and unauthorized requests are rejected, users
+ * are isolated, and a revoked token is rejected everywhere within a second.
  */
 
 import type { Attempt, History } from '../history.ts'
@@ -33,7 +33,10 @@ function checkUserIsolation({ attempts }: History): Violation[] {
   })
 }
 
-/** Checks revocations, but only while every node was reachable. A partitioned or stopped node learns of them later. */
+/**
+ * Checks revocations, but only while every node was reachable. A partitioned or stopped node learns of them
+ * later.
+ */
 function checkRevocations(history: History, timeline: Timeline): Violation[] {
   const ended = new Map<string, number>()
   for (const { kind, outcome, input, returnedMs } of history.operations)

@@ -1,6 +1,7 @@
 /**
- * Checks availability during faults. Catalog reads at a live node never fail. Cart changes succeed within two seconds while
- * two members of the server set are live. Orders are accepted within two seconds of a quorum being connected.
+ * Checks availability during faults. Catalog reads at a live node never fail. Cart changes succeed within two
+ * seconds while two members of the server set are live. Orders are accepted within two seconds of a quorum
+ * being connected.
  */
 
 import { cartChangeKinds, type Attempt, type History, type Operation } from '../history.ts'
@@ -48,8 +49,8 @@ function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
 type ReportedSet = { readonly atMs: number; readonly set: readonly string[] }
 
 /**
- * Returns a lookup of a user's last reported server set before a time. It returns null if membership may have changed
- * since.
+ * Returns a lookup of a user's last reported server set before a time. It returns null if membership may have
+ * changed since.
  */
 function serverSets(history: History): (user: string, atMs: number) => readonly string[] | null {
   const reported = new Map<string, ReportedSet[]>()
@@ -122,8 +123,8 @@ function checkCartLatency(history: History, timeline: Timeline): Violation[] {
 const cartRefusals: ReadonlySet<string | null> = new Set(['cart-changed', 'empty-cart', 'price-changed'])
 
 /**
- * Returns when the order got its response. If it was finally refused because of the cart, an earlier response that the cart
- * is incomplete counts, because no valid order was delayed.
+ * Returns when the order got its response. If it was finally refused because of the cart, an earlier response
+ * that the cart is incomplete counts, because no valid order was delayed.
  */
 function respondedAtMs({ last, attempts, returnedMs }: Operation): number {
   if (!cartRefusals.has(last.problem)) return returnedMs

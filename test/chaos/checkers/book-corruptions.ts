@@ -1,4 +1,6 @@
-/** Corruptions of a history that each violate one guarantee about totals, stock, codes, refunds or invoices. */
+/**
+ * Corruptions of a history that each violate one guarantee about totals, stock, codes, refunds or invoices.
+ */
 
 import type { BookedDocument, BookedEntry, Books } from '../../sim/checkers/books.ts'
 import type { HistoryLine } from '../history.ts'

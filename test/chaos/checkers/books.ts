@@ -1,4 +1,7 @@
-/** Checks totals, stock, codes, refunds, invoices and unpaid units (P7, P17 to P20, P23, P25) with the simulator's checker. */
+/**
+ * Checks totals, stock, codes, refunds, invoices and unpaid units (P7, P17 to P20, P23, P25) with the
+ * simulator's checker.
+ */
 
 import { checkBooks, checkDocumentsUnchanged, checkSeries } from '../../sim/checkers/books.ts'
 import type { History } from '../history.ts'

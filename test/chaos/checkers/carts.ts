@@ -1,6 +1,6 @@
 /**
- * Checks carts (P4, P5, P6): acknowledged additions survive, removals stay removed, and nothing is duplicated. Replays each
- * client's operations against the simulator's `CartModel`.
+ * Checks carts (P4, P5, P6): acknowledged additions survive, removals stay removed, and nothing is
+ * duplicated. Replays each client's operations against the simulator's `CartModel`.
  */
 
 import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
@@ -19,8 +19,8 @@ import { listStaffOrders } from './staff-orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /**
- * How long two home servers can coexist. A node that was unresponsive serves until it learns of the takeover, and the next
- * anti-entropy round merges their changes.
+ * How long two home servers can coexist. A node that was unresponsive serves until it learns of the takeover,
+ * and the next anti-entropy round merges their changes.
  */
 const twoHomesMs = 15_000
 
@@ -28,8 +28,8 @@ type Removal = ReturnType<CartModel['beginRemoval']>
 type PendingOrder = { readonly id: string; readonly operation: Operation }
 
 /**
- * Whether an order may have reserved the entry. A home server hides it until it learns the decision, and it may then
- * return.
+ * Whether an order may have reserved the entry. A home server hides it until it learns the decision, and it
+ * may then return.
  */
 function mayBeReserved({ removals, wasReserved }: Entry): boolean {
   return wasReserved || removals.some(({ order, sold }) => order !== null && !sold)
@@ -139,8 +139,9 @@ class Replay {
   }
 
   /**
-   * Narrows a removal to the entries that it certainly removed. A home server with an incomplete cart may have executed it,
-   * and the retry at the next one was deduplicated. If that is possible, only entries missing from the response count.
+   * Narrows a removal to the entries that it certainly removed. A home server with an incomplete cart may
+   * have executed it, and the retry at the next one was deduplicated. If that is possible, only entries
+   * missing from the response count.
    */
   #narrowRemoval(operation: Operation, { ending, entries }: Removal): Removal {
     const { output, calledMs, returnedMs } = operation
@@ -154,7 +155,10 @@ class Replay {
     }
   }
 
-  /** Whether there was a single home server with the complete cart: recently no node was unresponsive, and no two were down. */
+  /**
+   * Whether there was a single home server with the complete cart: recently no node was unresponsive, and no
+   * two were down.
+   */
   #hadSingleCompleteHome(calledMs: number, returnedMs: number): boolean {
     const sinceMs = calledMs - twoHomesMs
     return (
@@ -175,8 +179,8 @@ class Replay {
       this.#home = home
     }
     this.#lastMs = returnedMs
-    // A home server that learns of a takeover before it responds names its successor and marks the cart incomplete. Either
-    // of them may have the change.
+    // A home server that learns of a takeover before it responds names its successor and marks the cart
+    // incomplete. Either of them may have the change.
     if (operation.kind !== 'cart.view' && output.cart?.complete !== true)
       return { epoch: before, node: '' as NodeName, atMs: returnedMs, strong }
     return { epoch: this.#epoch, node: home as NodeName, atMs: returnedMs, strong }

@@ -1,6 +1,6 @@
 /**
- * Checks the catalog (P1, P7): one content per version, monotonic versions, monotonic reads, compare-and-set, and
- * at-most-once writes. Each write sets a unique price, which identifies it in reads.
+ * Checks the catalog (P1, P7): one content per version, monotonic versions, monotonic reads, compare-and-set,
+ * and at-most-once writes. Each write sets a unique price, which identifies it in reads.
  */
 
 import type { Attempt, History, Operation, ProductSeen } from '../history.ts'
@@ -86,8 +86,8 @@ class CatalogCheck {
   }
 
   /**
-   * Checks that a product's versions respect real-time order, and that each conditional write directly follows its
-   * precondition.
+   * Checks that a product's versions respect real-time order, and that each conditional write directly
+   * follows its precondition.
    */
   #checkChanges(changes: readonly Applied[]): void {
     for (const { write, version } of changes) {
@@ -133,7 +133,9 @@ class CatalogCheck {
     }
   }
 
-  /** Checks that a node's version never decreases unless it is wiped, and that each version has one digest. */
+  /**
+   * Checks that a node's version never decreases unless it is wiped, and that each version has one digest.
+   */
   #checkNodes(): void {
     const wiped = this.#history.nodes.filter(({ condition }) => condition === 'wiped')
     const samples = [

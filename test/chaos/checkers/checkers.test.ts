@@ -1,4 +1,6 @@
-/** Tests the chaos checkers: no false positives on correct histories, and every corrupted history is caught. */
+/**
+ * Tests the chaos checkers: no false positives on correct histories, and every corrupted history is caught.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../sim/machines/random.ts'

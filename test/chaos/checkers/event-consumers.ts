@@ -1,4 +1,6 @@
-/** Checks that the feed reader and the webhook receiver got exactly the shop's order events, in order (P11). */
+/**
+ * Checks that the feed reader and the webhook receiver got exactly the shop's order events, in order (P11).
+ */
 
 import type { ReceivedEvent, History } from '../history.ts'
 import { finalOrders } from './orders.ts'

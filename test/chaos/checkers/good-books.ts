@@ -26,7 +26,10 @@ export function createDocument(number: string, order: string, taxes: BookedTax[]
 
 const [first, rest] = [at19(900, 171), at19(2_300, 437)]
 
-/** One order is open, one was canceled, and one was shipped and refunded in two parts, of which one was restocked. */
+/**
+ * One order is open, one was canceled, and one was shipped and refunded in two parts, of which one was
+ * restocked.
+ */
 export const goodBooks: Books = {
   orders: [
     createOrder('open', 'paid', [{ status: 'paid', amount: 3_808 }]),

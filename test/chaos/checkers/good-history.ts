@@ -1,6 +1,6 @@
 /**
- * Generates correct histories from a seed, with lost responses and crashes but without a cluster. Any violation found in
- * them is a false positive.
+ * Generates correct histories from a seed, with lost responses and crashes but without a cluster. Any
+ * violation found in them is a false positive.
  */
 
 import { cartHash } from '../../../node/shop/carts/pricing.ts'
@@ -87,7 +87,9 @@ export class PerfectShop {
     else this.#do(this.#change(shopper), 'maybe')
   }
 
-  /** Records an operation. If its response is lost, it may or may not have taken effect, and may be retried. */
+  /**
+   * Records an operation. If its response is lost, it may or may not have taken effect, and may be retried.
+   */
   #do(doing: PlannedOperation, how: 'always' | 'maybe'): void {
     this.#operations += 1
     this.#nowMs += this.#random.between(1, 40)

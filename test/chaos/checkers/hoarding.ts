@@ -1,4 +1,7 @@
-/** Checks that the hoarder gets no order above the limit, and keeps no customer from buying (P23). `books.ts` checks the sum. */
+/**
+ * Checks that the hoarder gets no order above the limit, and keeps no customer from buying (P23). `books.ts`
+ * checks the sum.
+ */
 
 import type { History, Operation } from '../history.ts'
 import { unpaidUnitsMax } from '../workload/store-manager.ts'

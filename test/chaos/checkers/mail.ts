@@ -1,4 +1,7 @@
-/** Checks that every placed order has its confirmation, at its address and under a Message-ID of its own (P22). */
+/**
+ * Checks that every placed order has its confirmation, at its address and under a Message-ID of its own
+ * (P22).
+ */
 
 import type { MailRecord } from '../provider-records.ts'
 import type { Checker } from './violation.ts'

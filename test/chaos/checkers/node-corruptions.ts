@@ -1,4 +1,7 @@
-/** Corruptions of a history that each violate one guarantee about the catalog, nodes, access control or liveness. */
+/**
+ * Corruptions of a history that each violate one guarantee about the catalog, nodes, access control or
+ * liveness.
+ */
 
 import type { Attempt } from '../history.ts'
 import {

@@ -1,6 +1,7 @@
 /**
- * Checks orders (P2, P3, P4, P7, P17): each one acknowledged with 201 or 202 is finally on every voter, once and unchanged. No
- * rejected or unrequested order exists, and prices and totals are those that the shopper saw.
+ * Checks orders (P2, P3, P4, P7, P17): each one acknowledged with 201 or 202 is finally on every voter, once
+ * and unchanged. No rejected or unrequested order exists, and prices and totals are those that the shopper
+ * saw.
  */
 
 import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
@@ -37,8 +38,8 @@ function formatDecision(order: OrderSeen): string {
 }
 
 /**
- * Returns whether an attempt got `out-of-stock`, and no other may have placed the order anew. One may that reached a node later,
- * or that ordered another cart with the wildcard.
+ * Returns whether an attempt got `out-of-stock`, and no other may have placed the order anew. One may that
+ * reached a node later, or that ordered another cart with the wildcard.
  */
 function isFinalShortage(refused: Attempt, attempts: readonly Attempt[]): boolean {
   if (refused.problem !== 'out-of-stock') return false

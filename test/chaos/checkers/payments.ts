@@ -1,4 +1,7 @@
-/** Compares the shop's books with Stripe's: every payment is recorded once, and every refund is made once (P21). */
+/**
+ * Compares the shop's books with Stripe's: every payment is recorded once, and every refund is made once
+ * (P21).
+ */
 
 import type { History } from '../history.ts'
 import type { LedgerEntry, PaymentRecord, StripeTransfer } from '../provider-records.ts'
@@ -29,7 +32,10 @@ function* match(
   for (const id of byReference.keys()) yield `${what} ${id} is recorded, and Stripe does not have it`
 }
 
-/** Checks that Stripe got as much to refund as staff requested. It does not rely on the shop's keys or metadata. */
+/**
+ * Checks that Stripe got as much to refund as staff requested. It does not rely on the shop's keys or
+ * metadata.
+ */
 function* checkRequests({ refunds, entries }: PaymentRecord): Generator<string> {
   const requests = entries.filter(({ status, by }) => status === 'refund-requested' && by === 'admin')
   for (const order of new Set([...requests, ...refunds].map((one) => one.order))) {

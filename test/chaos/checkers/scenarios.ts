@@ -1,4 +1,7 @@
-/** Checks what the scripted faults at the end of a run have observed: downtime, and a restore with open orders. */
+/**
+ * Checks what the scripted faults at the end of a run have observed: downtime, and a restore with open
+ * orders.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Checker } from './violation.ts'

@@ -1,4 +1,7 @@
-/** Checks that each order, exchange and edit of staff applies once if it was acknowledged, and never if it was refused (P4). */
+/**
+ * Checks that each order, exchange and edit of staff applies once if it was acknowledged, and never if it was
+ * refused (P4).
+ */
 
 import { toTokenStaff } from '../../../http/core/auth/roles.ts'
 import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
@@ -37,7 +40,10 @@ function* checkCreations(history: History, orders: readonly BookedOrder[]): Gene
   }
 }
 
-/** An edit that changes nothing leaves no entry, so an acknowledged one must only have its lines in some version of the order. */
+/**
+ * An edit that changes nothing leaves no entry, so an acknowledged one must only have its lines in some
+ * version of the order.
+ */
 function* checkEdits(history: History, { id, lines, history: entries }: BookedOrder): Generator<string> {
   const edits = history.operations.filter(({ kind, input }) => kind === 'order.edit' && input.order === id)
   const versions = [...entries.flatMap(({ previous }) => (previous ? [previous.lines] : [])), lines].map(

@@ -113,8 +113,8 @@ export function fsyncArguments(pid: number): string[] {
 }
 
 /**
- * Returns the libfaketime environment that offsets a process's wall clock by the contents of `file`. The monotonic clock is
- * unaffected.
+ * Returns the libfaketime environment that offsets a process's wall clock by the contents of `file`. The
+ * monotonic clock is unaffected.
  */
 export function clockEnvironment(file: string): NodeJS.ProcessEnv {
   const library = clockLibraries.find((path) => existsSync(path))

@@ -117,7 +117,10 @@ export class ChaosCluster {
     return host
   }
 
-  /** Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members. */
+  /**
+   * Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect
+   * only members.
+   */
   async addOutsider(environment: NodeJS.ProcessEnv): Promise<Host> {
     // With the members' secret, a restore on it would stop them.
     const secretFile = `${this.#secretFile}-${this.#nextIndex}`
@@ -212,8 +215,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Waits until all data that existed at the call is fully replicated. Under load a node may never report `settled`, so the
-   * age of its oldest unreplicated change counts too.
+   * Waits until all data that existed at the call is fully replicated. Under load a node may never report
+   * `settled`, so the age of its oldest unreplicated change counts too.
    */
   async settled(timeoutMs = waitTimeoutMs): Promise<void> {
     const beganMs = performance.now()

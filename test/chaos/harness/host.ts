@@ -1,4 +1,7 @@
-/** One node of a chaos run: its process, network address, disk and clock. Records every state change in the history. */
+/**
+ * One node of a chaos run: its process, network address, disk and clock. Records every state change in the
+ * history.
+ */
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

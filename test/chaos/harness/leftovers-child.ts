@@ -1,4 +1,7 @@
-/** Acts as a run with one namespace and one small disk, prints the disk's path, and throws when its input ends. */
+/**
+ * Acts as a run with one namespace and one small disk, prints the disk's path, and throws when its input
+ * ends.
+ */
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

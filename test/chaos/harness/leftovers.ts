@@ -1,6 +1,7 @@
 /**
- * Removes what a run has put on the machine: node processes, mounts, network namespaces and bridges. Each has the process id of its
- * run in its name, so a later run can tell the leftovers of a killed run from the resources of one that is alive.
+ * Removes what a run has put on the machine: node processes, mounts, network namespaces and bridges. Each has
+ * the process id of its run in its name, so a later run can tell the leftovers of a killed run from the
+ * resources of one that is alive.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -12,7 +13,10 @@ export const runPrefix = `souk-chaos-${process.pid}-`
 /** The name of this run's bridge, and the prefix of its other interfaces. Linux allows 15 characters. */
 export const bridgeName = `sk${process.pid}`
 
-/** Removes this run's resources when the process exits, also by a signal or an uncaught error. Returns a function that cancels this. */
+/**
+ * Removes this run's resources when the process exits, also by a signal or an uncaught error. Returns a
+ * function that cancels this.
+ */
 export function removeOnExit(): () => void {
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
   // Without a listener, a signal ends the process without an `exit` event.
@@ -35,7 +39,10 @@ export function removeLeftovers(): void {
   removeResources((pid) => !isRunning(pid))
 }
 
-/** Synchronous, so that it can run in an `exit` listener. A command that fails leaves its resource to the next run. */
+/**
+ * Synchronous, so that it can run in an `exit` listener. A command that fails leaves its resource to the next
+ * run.
+ */
 function removeResources(isOver: (pid: number) => boolean): void {
   if (process.platform !== 'linux') return
   const matches = (pattern: RegExp, text: string): boolean => {

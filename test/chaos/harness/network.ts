@@ -1,6 +1,6 @@
 /**
- * The network of a chaos run: loopback with a port per node, or, where permitted, a namespace per node on a bridge.
- * Namespaces allow dropping packets between nodes while clients still reach every node.
+ * The network of a chaos run: loopback with a port per node, or, where permitted, a namespace per node on a
+ * bridge. Namespaces allow dropping packets between nodes while clients still reach every node.
  */
 
 import { claimBasePort } from '../../fixtures/ports.ts'

@@ -1,4 +1,7 @@
-/** A scripted fault: all nodes are off for days, and every date that was shown must still hold by the calendar. */
+/**
+ * A scripted fault: all nodes are off for days, and every date that was shown must still hold by the
+ * calendar.
+ */
 
 import { clockToleranceMs } from '../../../node/core/log/calendar.ts'
 import { dayMs } from '../../../node/util/durations.ts'
@@ -8,7 +11,10 @@ import type { Host } from '../harness/host.ts'
 import { sendRequest } from '../workload/http.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay } from './scenario.ts'
 
-/** Ends the clock jumps, as an operator would. A majority of wrong clocks may have moved the calendar, or holds the invoices. */
+/**
+ * Ends the clock jumps, as an operator would. A majority of wrong clocks may have moved the calendar, or
+ * holds the invoices.
+ */
 export async function correctClocks(cluster: ChaosCluster): Promise<void> {
   for (const host of cluster.hosts) if (host.hasOwnClock) host.setClock(0)
   await until('the calendar is right', async () => {

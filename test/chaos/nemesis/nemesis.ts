@@ -1,6 +1,7 @@
 /**
- * Injects seeded faults, normally on one node at a time so that a quorum and two members of each server set survive. The
- * exceptions hit home server and primary together, two nodes, or all. Primary transfers and clock jumps run concurrently.
+ * Injects seeded faults, normally on one node at a time so that a quorum and two members of each server set
+ * survive. The exceptions hit home server and primary together, two nodes, or all. Primary transfers and
+ * clock jumps run concurrently.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -97,8 +97,8 @@ async function cutOneLink(scene: Scene): Promise<boolean> {
 }
 
 /**
- * Waits until the status reports the cut link, both ends can commit, and an API key revoked at one end is rejected at the
- * other.
+ * Waits until the status reports the cut link, both ends can commit, and an API key revoked at one end is
+ * rejected at the other.
  */
 async function expectDetour(cluster: ChaosCluster, host: Host, other: Host): Promise<void> {
   await until(`${host.name} names the cut link`, async () => {

@@ -49,7 +49,9 @@ async function joinAndRemove(scene: Scene): Promise<boolean> {
   })
 }
 
-/** Adds a node and immediately removes the oldest. The removal itself must wait until the images are copied. */
+/**
+ * Adds a node and immediately removes the oldest. The removal itself must wait until the images are copied.
+ */
 async function move(scene: Scene): Promise<boolean> {
   const { cluster } = scene
   for (let step = 0; step < moveSteps && !scene.isOver(); step += 1) {

@@ -111,7 +111,10 @@ async function deleteFiles(scene: Scene): Promise<boolean> {
   })
 }
 
-/** Opening a named pipe blocks, as a hung mount does. Each erasure then leaves one more call of every node waiting. */
+/**
+ * Opening a named pipe blocks, as a hung mount does. Each erasure then leaves one more call of every node
+ * waiting.
+ */
 async function hangBackups(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
   const lists = cluster.hosts.map(({ name, backupDirectory }) =>

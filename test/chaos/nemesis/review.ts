@@ -1,4 +1,7 @@
-/** A scripted fault: a restored shop has open orders, and must expire, mail and invoice none until staff release it. */
+/**
+ * A scripted fault: a restored shop has open orders, and must expire, mail and invoice none until staff
+ * release it.
+ */
 
 import type { TestSmtpServer } from '../../fixtures/smtp-server.ts'
 import type { ScenarioRecord } from '../checkers/scenarios.ts'

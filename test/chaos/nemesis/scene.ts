@@ -1,4 +1,7 @@
-/** The context of fault injection: the cluster, a random stream, and helpers that pick targets and record faults. */
+/**
+ * The context of fault injection: the cluster, a random stream, and helpers that pick targets and record
+ * faults.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
@@ -63,8 +66,8 @@ export class Scene {
   }
 
   /**
-   * Sleeps for a time from one of several ranges, because short and long outages find different bugs. Shorter once the run
-   * is over.
+   * Sleeps for a time from one of several ranges, because short and long outages find different bugs. Shorter
+   * once the run is over.
    */
   async sleepInAnyRange(times: readonly (readonly [minMs: number, maxMs: number])[]): Promise<void> {
     const [minMs, maxMs] = this.random.pick(times)

@@ -1,4 +1,7 @@
-/** The last faults of a run: restores one backup twice next to the running shop, sells in all three, and turns them off for days. */
+/**
+ * The last faults of a run: restores one backup twice next to the running shop, sells in all three, and turns
+ * them off for days.
+ */
 
 import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
@@ -78,7 +81,10 @@ async function recordShops(cluster: ChaosCluster, hosts: readonly Host[]): Promi
   recorder.add({ type: 'final', of: 'documents', shops, atMs: recorder.nowMs() })
 }
 
-/** Runs the restores, and then lets days pass. Call it after the final state was recorded, because it changes the orders. */
+/**
+ * Runs the restores, and then lets days pass. Call it after the final state was recorded, because it changes
+ * the orders.
+ */
 export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
   const { directory, adminToken, recorder, network, abilities } = cluster
   const original = cluster.hosts[0] as Host

@@ -1,4 +1,7 @@
-/** An admin client that changes prices with and without preconditions, deletes and recreates products, and ships orders. */
+/**
+ * An admin client that changes prices with and without preconditions, deletes and recreates products, and
+ * ships orders.
+ */
 
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, Kind } from '../history.ts'

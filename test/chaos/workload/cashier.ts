@@ -1,4 +1,6 @@
-/** An admin client that pays, ships in parts, credits and refunds the newest orders, and reads their invoices. */
+/**
+ * An admin client that pays, ships in parts, credits and refunds the newest orders, and reads their invoices.
+ */
 
 import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
 import type { BookedDocument } from '../../sim/checkers/books.ts'

@@ -1,4 +1,7 @@
-/** An admin client that creates, edits and exchanges orders. Each request is a double click, and is retried at other nodes. */
+/**
+ * An admin client that creates, edits and exchanges orders. Each request is a double click, and is retried at
+ * other nodes.
+ */
 
 import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
 import type { OrderId, VariantId } from '../../../node/util/ids.ts'
@@ -42,7 +45,10 @@ export class Clerk {
     this.#getRange = getRange
   }
 
-  /** Takes one order through a canceled shipment, an edit, two shipments and an exchange, so that even a short run has them. */
+  /**
+   * Takes one order through a canceled shipment, an edit, two shipments and an exchange, so that even a short
+   * run has them.
+   */
   async open(sku: string): Promise<void> {
     const line = { variant: sku as VariantId, quantity: 1, unitPrice: 100 }
     const { id } = (await this.#create('', { lines: [line], ...this.#createContact() }))!

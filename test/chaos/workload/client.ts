@@ -1,6 +1,6 @@
 /**
- * A client that follows the API's contract: it sends to any node, and retries on another one with the same Idempotency-Key.
- * It records every attempt in the history.
+ * A client that follows the API's contract: it sends to any node, and retries on another one with the same
+ * Idempotency-Key. It records every attempt in the history.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -71,8 +71,9 @@ export class Client {
   }
 
   /**
-   * Runs an operation, with retries until a definite response or the deadline. An attempt that times out or loses its
-   * connection doubles the timeout (RFC 6298, section 5.5). Otherwise nodes that are starved of CPU would finish no attempt in time.
+   * Runs an operation, with retries until a definite response or the deadline. An attempt that times out or
+   * loses its connection doubles the timeout (RFC 6298, section 5.5). Otherwise nodes that are starved of CPU
+   * would finish no attempt in time.
    */
   async operate(spec: OperationSpec): Promise<OperationResult> {
     const { recorder } = this.#options

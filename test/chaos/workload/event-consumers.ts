@@ -1,4 +1,7 @@
-/** Two integrations: one polls the event feed on any node, and one receives webhooks and fails every third request. */
+/**
+ * Two integrations: one polls the event feed on any node, and one receives webhooks and fails every third
+ * request.
+ */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -115,7 +118,9 @@ export class EventConsumers {
     return signatures?.split(' ').includes(signed) === true
   }
 
-  /** Waits until both consumers have every event, and records them. Call it once orders have stopped changing. */
+  /**
+   * Waits until both consumers have every event, and records them. Call it once orders have stopped changing.
+   */
   async record(): Promise<void> {
     const { recorder } = this.#cluster
     await until(

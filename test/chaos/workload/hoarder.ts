@@ -1,4 +1,7 @@
-/** A client that tries to reserve all stock of a product without paying, and the customers who buy it meanwhile (P23). */
+/**
+ * A client that tries to reserve all stock of a product without paying, and the customers who buy it
+ * meanwhile (P23).
+ */
 
 import type { Pace } from './pace.ts'
 import type { ChaosShopper } from './shopper.ts'

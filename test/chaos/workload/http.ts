@@ -1,4 +1,7 @@
-/** Sends each HTTP request on a new connection, because a pooled one could lead to a process that has since been killed. */
+/**
+ * Sends each HTTP request on a new connection, because a pooled one could lead to a process that has since
+ * been killed.
+ */
 
 import { request as open, type IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'

@@ -1,4 +1,7 @@
-/** The customers' e-mail, through an SMTP server that fails every third message, and keeps deferring some addresses. */
+/**
+ * The customers' e-mail, through an SMTP server that fails every third message, and keeps deferring some
+ * addresses.
+ */
 
 import { crc32 } from 'node:zlib'
 import { TestSmtpServer } from '../../fixtures/smtp-server.ts'
@@ -10,7 +13,10 @@ import type { MailRecord } from '../provider-records.ts'
 const failsEvery = 3
 const confirmationSubject = /^Subject: Order (\S+) confirmed\r$/m
 
-/** Returns whether the server defers an address until all others have their confirmations. It does so for a quarter. */
+/**
+ * Returns whether the server defers an address until all others have their confirmations. It does so for a
+ * quarter.
+ */
 function isDeferred(address: string): boolean {
   return crc32(address) % 4 === 0
 }

@@ -91,7 +91,9 @@ export class Payer {
     return true
   }
 
-  /** Refunds at most a third of a payment, because Stripe itself would refuse to repeat a refund of all of it. */
+  /**
+   * Refunds at most a third of a payment, because Stripe itself would refuse to repeat a refund of all of it.
+   */
   async #refund(): Promise<void> {
     const { random, cluster } = this.#options
     const { id, amount } = random.pick(this.#paid.slice(-refundableOrdersMax))

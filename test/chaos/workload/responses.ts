@@ -100,7 +100,10 @@ function toBookedItems({ lines, total }: ItemsDocument): Pick<BookedOrder, 'line
   return { lines: toLines(lines).map(({ sku, ...line }) => ({ variant: sku, ...line })), total: total.amount }
 }
 
-/** Returns the reference of the request that a refund's token was derived from. Throws if the order has no such request. */
+/**
+ * Returns the reference of the request that a refund's token was derived from. Throws if the order has no
+ * such request.
+ */
 function findRequest({ id, history }: BookedOrderDocument, token: string): string {
   const references = history.flatMap(({ reference }) => reference ?? [])
   const found = references.find((reference) => token.startsWith(digest('sha256', reference).slice(0, 16)))
@@ -109,8 +112,8 @@ function findRequest({ id, history }: BookedOrderDocument, token: string): strin
 }
 
 /**
- * Converts a placed order. `restocks` has the `restock` field of the request with each reference, and `refundTokens` the
- * token of each refund at Stripe.
+ * Converts a placed order. `restocks` has the `restock` field of the request with each reference, and
+ * `refundTokens` the token of each refund at Stripe.
  */
 export function toBookedOrder(
   order: BookedOrderDocument,

@@ -1,6 +1,6 @@
 /**
- * A shopper who browses, changes the cart, orders, and logs in and out, sequentially. Only the checkers judge the
- * responses.
+ * A shopper who browses, changes the cart, orders, and logs in and out, sequentially. Only the checkers judge
+ * the responses.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,11 +16,17 @@ import type { SessionDocument, BodyKind } from './responses.ts'
 /** The think time between operations. */
 const thinkMinMs = 60
 const thinkMaxMs = 420
-/** Per-attempt timeouts. An order waits one second for its decision, and a retry must still fit into its two-second limit. */
+/**
+ * Per-attempt timeouts. An order waits one second for its decision, and a retry must still fit into its
+ * two-second limit.
+ */
 const cartTimeoutMs = 900
 const orderTimeoutMs = 1_300
 const userTimeoutMs = 4_000
-/** A password hash takes up to half a second of CPU time, and runs on after a timeout. Early retries would starve the nodes. */
+/**
+ * A password hash takes up to half a second of CPU time, and runs on after a timeout. Early retries would
+ * starve the nodes.
+ */
 const passwordTimeoutMs = 15_000
 /** A revocation reaches every node within a second. */
 const revocationDelayMs = 1_100
@@ -255,7 +261,10 @@ export class ChaosShopper {
     await this.#place(ordered, random.chance(0.7))
   }
 
-  /** Returns the hash and the total of the cart's quote. If there is none for this cart, those of the cart itself. */
+  /**
+   * Returns the hash and the total of the cart's quote. If there is none for this cart, those of the cart
+   * itself.
+   */
   async #quote(seen: CartSeen, json: object): Promise<Offer> {
     const { outcome, response } = await this.#send(
       'cart.quote',
@@ -367,8 +376,8 @@ export class ChaosShopper {
   }
 
   /**
-   * Adopts the session from a login. If the outcome is unknown, the guest's cart may have been merged, so the guest is
-   * abandoned.
+   * Adopts the session from a login. If the outcome is unknown, the guest's cart may have been merged, so the
+   * guest is abandoned.
    */
   #adoptSession(done: OperationResult): void {
     if (done.outcome === 'unknown') this.#token = null

@@ -11,7 +11,10 @@ import { toMoney } from './responses.ts'
 
 const [thinkMinMs, thinkMaxMs] = [500, 2_500]
 const timeoutMs = 3_000
-/** The hoarder reaches this limit (P23). So do the shoppers together, who have one IP address and leave many orders unpaid. */
+/**
+ * The hoarder reaches this limit (P23). So do the shoppers together, who have one IP address and leave many
+ * orders unpaid.
+ */
 export const unpaidUnitsMax = 20
 
 /** What an admin client needs. */
@@ -38,7 +41,10 @@ export class StoreManager {
     this.#options = options
   }
 
-  /** Configures the checkout, tracks `skus` and the hoarded product, and creates a code. Call it before the faults begin. */
+  /**
+   * Configures the checkout, tracks `skus` and the hoarded product, and creates a code. Call it before the
+   * faults begin.
+   */
   async open(skus: readonly string[]): Promise<void> {
     const { cluster, random } = this.#options
     const levels = [...skus, hoarded.sku].map((sku) => {

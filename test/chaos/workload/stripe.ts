@@ -1,4 +1,7 @@
-/** A fake Stripe that drops, doubles, delays and reorders webhooks, loses responses, and settles some transfers late. */
+/**
+ * A fake Stripe that drops, doubles, delays and reorders webhooks, loses responses, and settles some
+ * transfers late.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { StripeAccount } from '../../fixtures/stripe/account.ts'
@@ -80,7 +83,10 @@ export class ChaosStripe {
       if (refund.status === 'pending') this.account.settleRefund(refund, drawOutcome())
   }
 
-  /** Waits until the shop agrees with Stripe. Orders change until then, so call it before the final state is recorded. */
+  /**
+   * Waits until the shop agrees with Stripe. Orders change until then, so call it before the final state is
+   * recorded.
+   */
   async settle(): Promise<void> {
     this.#server.losesResponse = () => false
     this.#endTransfers()

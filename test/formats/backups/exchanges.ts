@@ -90,7 +90,8 @@ export async function openShopAt(
   await cluster.runFor(nowMs - wallStartMs)
   await (file === null ? cluster.boot(60_000) : bootFromBackup(cluster, file, { nowMs }))
   const app = createTestNode(cluster.host('n1'), { publicUrl })
-  // The node finishes the work that the backup interrupted, so that no response depends on the machine's speed.
+  // The node finishes the work that the backup interrupted, so that no response depends on the machine's
+  // speed.
   await cluster.runFor(60_000)
   let stop = cluster.scheduler.runInRealTime(speed)
   return {

@@ -39,7 +39,9 @@ function record(root: string, directory: string): void {
   renameSync(partial, directory)
 }
 
-/** Yields the distinct logs of the tree in `root`. The first call for a tree runs its tests to record them. */
+/**
+ * Yields the distinct logs of the tree in `root`. The first call for a tree runs its tests to record them.
+ */
 export function* readLogs(root: string): Generator<RecordedLog> {
   const directory = join(root, 'node_modules/.cache/replay')
   if (!existsSync(directory)) record(root, directory)

@@ -1,6 +1,7 @@
 /**
- * `npm run replay`: shows that this tree applies the logs of a base as the base does, like Temporal's replayer.
- * Exits with 1, and names the commands, if a rule has changed without a branch. See docs/upgrading.md.
+ * `npm run replay`: shows that this tree applies the logs of a base as the base does, like Temporal's
+ * replayer. Exits with 1, and names the commands, if a rule has changed without a branch. See
+ * docs/upgrading.md.
  */
 
 import { parseArgs } from 'node:util'

@@ -1,6 +1,7 @@
 /**
- * Preloaded into the tests of any tree, it records what their state machines apply in `SOUK_REPLAY_DIRECTORY`.
- * A log begins with an image of `shop.db`, and ends when something other than a command changes the rows.
+ * Preloaded into the tests of any tree, it records what their state machines apply in
+ * `SOUK_REPLAY_DIRECTORY`. A log begins with an image of `shop.db`, and ends when something other than a
+ * command changes the rows.
  */
 
 import { hash, randomUUID } from 'node:crypto'

@@ -5,7 +5,9 @@ import { createIdleCollector, processHeap } from '../../../node/process/idle-gc.
 
 const mebibyte = 1024 * 1024
 
-/** Returns a heap, and a function that feeds load samples to its collector and returns the collections so far. */
+/**
+ * Returns a heap, and a function that feeds load samples to its collector and returns the collections so far.
+ */
 function createCollector() {
   const heap = { bytes: 60 * mebibyte, collections: 0 }
   const look = createIdleCollector({

@@ -1,9 +1,9 @@
 // @module-tag load
 
 /**
- * 200 shoppers use load balancers while nodes are killed and restarted. Every request must get the response that the home
- * server would give. Requests are spread over a random balancer, and nginx and HAProxy if installed. SOUK_KILLS sets the
- * number of kills.
+ * 200 shoppers use load balancers while nodes are killed and restarted. Every request must get the response
+ * that the home server would give. Requests are spread over a random balancer, and nginx and HAProxy if
+ * installed. SOUK_KILLS sets the number of kills.
  */
 
 import { expect, test } from 'vitest'

@@ -1,7 +1,7 @@
 /**
- * A minimal load balancer that sends each request to a random node, including dead ones. It retries like the configurations
- * in deploy/: after a 503 or a failed connect, and after a broken connection only reads and requests with an idempotency
- * key.
+ * A minimal load balancer that sends each request to a random node, including dead ones. It retries like the
+ * configurations in deploy/: after a 503 or a failed connect, and after a broken connection only reads and
+ * requests with an idempotency key.
  */
 
 import { once } from 'node:events'
@@ -69,7 +69,9 @@ function isRetryable({ method = '', headers }: IncomingMessage): boolean {
   return ['GET', 'HEAD', 'OPTIONS'].includes(method) || headers['idempotency-key'] !== undefined
 }
 
-/** Tries the nodes in order until one responds with a status other than 503. The last node's 503 is passed on. */
+/**
+ * Tries the nodes in order until one responds with a status other than 503. The last node's 503 is passed on.
+ */
 async function serve(
   nodes: readonly string[],
   agent: Agent,

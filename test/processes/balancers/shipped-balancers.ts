@@ -1,4 +1,7 @@
-/** Runs nginx and HAProxy with the configurations in deploy/, substituting only addresses, ports and the certificate. */
+/**
+ * Runs nginx and HAProxy with the configurations in deploy/, substituting only addresses, ports and the
+ * certificate.
+ */
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -35,7 +38,10 @@ type ShippedBalancer = {
 
 type Replacement = readonly [shipped: string, here: string]
 
-/** Returns the shipped file with the replacements applied. Each must match, so that the test cannot drift from the file. */
+/**
+ * Returns the shipped file with the replacements applied. Each must match, so that the test cannot drift from
+ * the file.
+ */
 function substitute(file: string, replacements: readonly Replacement[]): string {
   return replacements.reduce(
     (config, [shipped, here]) => {

@@ -10,7 +10,10 @@ import { receiveChange } from '../../../cli/host/receive.ts'
 import type { Variables } from '../../../node/process/command-line.ts'
 import { soukCommand } from '../../fixtures/bundle.ts'
 
-/** A host with one loopback address, whose node is a child process. `npm run test:production` uses real systemd. */
+/**
+ * A host with one loopback address, whose node is a child process. `npm run test:production` uses real
+ * systemd.
+ */
 export class LoopbackMachine implements Machine {
   readonly configDirectory: string
   readonly dataDirectory: string

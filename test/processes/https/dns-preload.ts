@@ -1,4 +1,7 @@
-/** For `node --import`: makes every name below `.test` resolve to the addresses in TEST_ADDRESSES, without a change to the machine. */
+/**
+ * For `node --import`: makes every name below `.test` resolve to the addresses in TEST_ADDRESSES, without a
+ * change to the machine.
+ */
 
 import dns, { type LookupOptions } from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'

@@ -1,6 +1,6 @@
 /**
- * A stub of `souk start` for the launcher's tests (SOUK_ENTRY). It takes the same flags, stores its membership in a file,
- * and serves the endpoints that the launcher calls.
+ * A stub of `souk start` for the launcher's tests (SOUK_ENTRY). It takes the same flags, stores its
+ * membership in a file, and serves the endpoints that the launcher calls.
  */
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

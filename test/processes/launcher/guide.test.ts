@@ -1,4 +1,6 @@
-/** The commands in docs/operating.md work, and its event stream survives the crash of the node that serves it. */
+/**
+ * The commands in docs/operating.md work, and its event stream survives the crash of the node that serves it.
+ */
 
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -11,7 +13,10 @@ import { root } from '../../repository/sources.ts'
 
 const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
 
-/** Returns the `souk` lines in a section's shell examples, with hosts a, b and c mapped to nodes n1, n2 and n3. */
+/**
+ * Returns the `souk` lines in a section's shell examples, with hosts a, b and c mapped to nodes n1, n2 and
+ * n3.
+ */
 function extractCommands(section: string): string[] {
   const text = guide.split(new RegExp(`\n##+ ${section}\n`))[1]?.split(/\n##+ /)[0] ?? ''
   const examples = [...text.matchAll(/^ *```sh\n(.*?)```$/gms)].flatMap(([, example = '']) =>

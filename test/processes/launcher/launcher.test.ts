@@ -280,7 +280,8 @@ describe('processes', () => {
           env: { ...process.env, SOUK_ENTRY: entry },
           stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe'],
         })
-        // A pipe ends only when every writer has closed it, so its end proves that the running node did not inherit it.
+        // A pipe ends only when every writer has closed it, so its end proves that the running node did not
+        // inherit it.
         const ends = child.stdio.filter((stream) => stream !== null && stream !== undefined) as Readable[]
         expect(ends).toHaveLength(4)
         await Promise.all(ends.map((stream) => finished(stream.resume(), { writable: false })))

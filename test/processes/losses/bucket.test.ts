@@ -30,7 +30,9 @@ async function readBackup(cluster: TestCluster): Promise<NonNullable<ClusterView
   return ((await (await fetch(cluster.url('n1', '/api/cluster'))).json()) as ClusterView).backup!
 }
 
-/** Places an order, waits at most the promised ten seconds until the bucket has it, and returns its number. */
+/**
+ * Places an order, waits at most the promised ten seconds until the bucket has it, and returns its number.
+ */
 async function sell(cluster: TestCluster, api: ApiClient): Promise<string> {
   const shopper = await ApiShopper.arrive(api)
   await shopper.add('LAMP', 1)

@@ -1,4 +1,6 @@
-/** With real processes: a corrupt `shop.db` that is too large for the startup check is repaired automatically. */
+/**
+ * With real processes: a corrupt `shop.db` that is too large for the startup check is repaired automatically.
+ */
 
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'

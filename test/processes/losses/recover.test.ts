@@ -1,4 +1,7 @@
-/** Recovery from the permanent loss of a majority. The old members are fenced when they return, and can rejoin once wiped. */
+/**
+ * Recovery from the permanent loss of a majority. The old members are fenced when they return, and can rejoin
+ * once wiped.
+ */
 
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,7 @@
-/** This tree reads the data directory of every release that froze it, and the API shows what that release showed. */
+/**
+ * This tree reads the data directory of every release that froze it, and the API shows what that release
+ * showed.
+ */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -40,7 +43,8 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
     await cluster.command('up', '1')
     const write = { route: 'POST /api/admin/redirects', json: { path: '/newest', target: '/' } }
     expect(await sendAll(cluster, [write])).toMatchObject([{ status: 201 }])
-    // Retries change the state of downloads and webhooks, and reads change the audit log and a key's last use.
+    // Retries change the state of downloads and webhooks, and reads change the audit log and a key's last
+    // use.
     const reads = exchanges.filter(
       ({ route }) => route.startsWith('GET') && !/remote-images|webhooks|audit-log|keys/.test(route),
     )

@@ -1,8 +1,8 @@
 /**
- * The entry point of a node that runs the shop and version `TEST_VERSION` of a test module. Version 2 has the feature
- * level after `TEST_LEVEL`. It adds a column, a command and a query, and changes a rule: a new memo is pinned. The
- * test calls the module over the Unix socket `TEST_SOCKETS/NODE`. The next release's test runs this file as version 1,
- * so these variables and paths must stay.
+ * The entry point of a node that runs the shop and version `TEST_VERSION` of a test module. Version 2 has the
+ * feature level after `TEST_LEVEL`. It adds a column, a command and a query, and changes a rule: a new memo
+ * is pinned. The test calls the module over the Unix socket `TEST_SOCKETS/NODE`. The next release's test runs
+ * this file as version 1, so these variables and paths must stay.
  */
 
 import { rmSync } from 'node:fs'

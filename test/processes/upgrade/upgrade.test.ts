@@ -1,6 +1,7 @@
 /**
- * A rolling upgrade to a release with a changed rule, a rollback, the switch, and a restore across it, all while
- * shoppers keep ordering. It starts from the newest frozen release, or from this tree while there is none.
+ * A rolling upgrade to a release with a changed rule, a rollback, the switch, and a restore across it, all
+ * while shoppers keep ordering. It starts from the newest frozen release, or from this tree while there is
+ * none.
  */
 
 import { once } from 'node:events'

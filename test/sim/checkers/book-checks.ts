@@ -1,4 +1,6 @@
-/** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23, P25). */
+/**
+ * Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23, P25).
+ */
 
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
@@ -19,7 +21,10 @@ import {
 } from './books.ts'
 import { allOrders, voters } from './convergence.ts'
 
-/** Converts an invoice or credit note for the checks. The mark of a retained buyer is not part of the document. */
+/**
+ * Converts an invoice or credit note for the checks. The mark of a retained buyer is not part of the
+ * document.
+ */
 export function toBookedDocument({ erasure: _erasure, ...invoice }: Invoice): BookedDocument {
   const { number, kind, order, corrects, replaces, taxes } = invoice
   const fields = Object.entries(invoice).sort(([one], [other]) => (one < other ? -1 : 1))
@@ -69,7 +74,9 @@ function readBooks(incarnation: SimIncarnation, { supplied, codes }: StoreManage
   }
 }
 
-/** Checks the books of every voter of a healed cluster. `earlier` has the documents that clients have read. */
+/**
+ * Checks the books of every voter of a healed cluster. `earlier` has the documents that clients have read.
+ */
 export function checkShopBooks(
   cluster: Cluster,
   manager: StoreManager,
@@ -86,7 +93,10 @@ export function checkShopBooks(
   if (earlier.length > 0) cluster.count('documents read twice')
 }
 
-/** Checks that the hoarder's unpaid orders are within the limit, and that every voter counts exactly their units (P23). */
+/**
+ * Checks that the hoarder's unpaid orders are within the limit, and that every voter counts exactly their
+ * units (P23).
+ */
 export function checkUnpaidUnits(cluster: Cluster, manager: StoreManager, hoarder: SimShopper): void {
   for (const { incarnation } of voters(cluster.incarnations())) {
     const all = allOrders(incarnation)
@@ -102,7 +112,10 @@ export function checkUnpaidUnits(cluster: Cluster, manager: StoreManager, hoarde
   }
 }
 
-/** Describes a variant that a node has oversold, or a code that it has used too often. Returns null if there is none. */
+/**
+ * Describes a variant that a node has oversold, or a code that it has used too often. Returns null if there
+ * is none.
+ */
 export function findExcess({ stores }: SimIncarnation): string | null {
   const sql = `SELECT 'P17: ' || variant || ' is oversold' AS text FROM stock
     WHERE quantity < 0 AND NOT allows_oversell

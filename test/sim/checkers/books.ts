@@ -1,7 +1,7 @@
 /**
- * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20), unpaid units (P23) and
- * shipments (P25). The simulator and the chaos run share it. It imports nothing from the product, so an error in the product's arithmetic
- * can't hide itself.
+ * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20),
+ * unpaid units (P23) and shipments (P25). The simulator and the chaos run share it. It imports nothing from
+ * the product, so an error in the product's arithmetic can't hide itself.
  */
 
 import { Units, type BookedLine } from './units.ts'
@@ -182,7 +182,10 @@ function countTaken(balances: readonly Balance[], variant: string): number {
   return sum(balances.map(({ units }) => units.countTaken(variant)))
 }
 
-/** Counts the tracked units in orders that are neither paid nor shipped. One that staff created, edited or reopened has their consent. */
+/**
+ * Counts the tracked units in orders that are neither paid nor shipped. One that staff created, edited or
+ * reopened has their consent.
+ */
 export function countUnpaidUnits({ orders, stock }: Books): number {
   const lines = orders
     .filter(
@@ -301,7 +304,10 @@ export function checkSeries(documents: readonly BookedDocument[]): string[] {
   })
 }
 
-/** Returns a sentence for each number with two contents, among documents that were read at any time and in any shop. */
+/**
+ * Returns a sentence for each number with two contents, among documents that were read at any time and in any
+ * shop.
+ */
 export function checkDocumentsUnchanged(documents: readonly BookedDocument[]): string[] {
   return [...Map.groupBy(documents, ({ number }) => number)].flatMap(([number, reads]) => {
     const contents = new Set(reads.map(({ content }) => content))
@@ -333,7 +339,10 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
   return Object.entries(texts).flatMap(([guarantee, found]) => found.map((text) => ({ guarantee, text })))
 }
 
-/** Returns whether a credit took over an amount that named nothing. The last one does so anyway, so something must remain. */
+/**
+ * Returns whether a credit took over an amount that named nothing. The last one does so anyway, so something
+ * must remain.
+ */
 function hasAssignment({ history, total }: BookedOrder): boolean {
   const credits = history.flatMap(({ credit }) => credit ?? [])
   return credits.some(
@@ -342,7 +351,9 @@ function hasAssignment({ history, total }: BookedOrder): boolean {
   )
 }
 
-/** Counts the situations in the books that the checks are about. Books without them pass, but prove nothing. */
+/**
+ * Counts the situations in the books that the checks are about. Books without them pass, but prove nothing.
+ */
 export function countCoverage({ orders, stock, codes, documents }: Books) {
   const balances = orders.map(computeBalance)
   const isTracked = (variant: string): boolean => stock.some((level) => level.variant === variant)

@@ -42,7 +42,10 @@ function hashTables({ connections }: Pick<OpenedStores, 'connections'>): Hashes 
   return Object.fromEntries(tables.map((table) => [table, hashTable(table)]))
 }
 
-/** Restores from the bucket during faults, and compares each result with a state machine that got only committed entries. */
+/**
+ * Restores from the bucket during faults, and compares each result with a state machine that got only
+ * committed entries.
+ */
 export class BucketChecker {
   readonly #cluster: Cluster
   readonly #invariants: InvariantChecker
@@ -68,7 +71,9 @@ export class BucketChecker {
     }
   }
 
-  /** Restores what is intact now, as if all hosts were lost. It must have all that any node reports as copied. */
+  /**
+   * Restores what is intact now, as if all hosts were lost. It must have all that any node reports as copied.
+   */
   async restore(): Promise<void> {
     const cluster = this.#cluster
     const frozen = new SimBucket(this.#bucket.objects)
@@ -100,7 +105,10 @@ export class BucketChecker {
     this.#bucket.findFault = () => null
   }
 
-  /** Checks that the bucket of a healed cluster catches up, and that every restore had the rows of the committed log. */
+  /**
+   * Checks that the bucket of a healed cluster catches up, and that every restore had the rows of the
+   * committed log.
+   */
   async check(): Promise<void> {
     const cluster = this.#cluster
     this.heal()

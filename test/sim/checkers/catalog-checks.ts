@@ -1,4 +1,7 @@
-/** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
+/**
+ * End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their
+ * version.
+ */
 
 import { decodeProduct } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
@@ -13,7 +16,10 @@ import { allOrders, voters } from './convergence.ts'
 /** Larger than the whole version history of any simulated catalog. */
 const historySizeBytesMax = 64 * 1024 * 1024
 
-/** Recomputes each node's catalog digest from its rows. Comparing only the replicated digests would miss corrupt rows. */
+/**
+ * Recomputes each node's catalog digest from its rows. Comparing only the replicated digests would miss
+ * corrupt rows.
+ */
 export function checkCatalogRows(cluster: Cluster): void {
   for (const { host, incarnation } of cluster.incarnations()) {
     const { version, digest } = incarnation.stores.shop.versions.current()
@@ -50,7 +56,10 @@ class VariantHistory {
   }
 }
 
-/** Checks that every order that a shopper placed had the prices and SKUs of the catalog version that was current at its log index. */
+/**
+ * Checks that every order that a shopper placed had the prices and SKUs of the catalog version that was
+ * current at its log index.
+ */
 export function checkOrderPrices(cluster: Cluster): void {
   const incarnation = voters(cluster.incarnations())[0]?.incarnation
   if (incarnation === undefined) return

@@ -1,6 +1,7 @@
 /**
- * Invariants checked after every simulation event. P1: election safety, lease exclusivity, log matching, leader
- * completeness and state machine safety. P7: catalog versions and digests. P17, P18: the limits of stock and codes.
+ * Invariants checked after every simulation event. P1: election safety, lease exclusivity, log matching,
+ * leader completeness and state machine safety. P7: catalog versions and digests. P17, P18: the limits of
+ * stock and codes.
  */
 
 import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
@@ -30,7 +31,9 @@ type HostState = {
 
 type CommittedEntry = {
   readonly entry: LogEntry
-  /** Upper bound of the term in which the entry was committed: the term of the first node seen to commit it. */
+  /**
+   * Upper bound of the term in which the entry was committed: the term of the first node seen to commit it.
+   */
   readonly term: number
 }
 
@@ -51,7 +54,10 @@ function formatEntry({ term, kind, data }: LogEntry): string {
   return `${kind} of term ${term} ${data.slice(0, 160)}`
 }
 
-/** Checks the Raft and catalog invariants against every host's writes, and counts consensus events for coverage. */
+/**
+ * Checks the Raft and catalog invariants against every host's writes, and counts consensus events for
+ * coverage.
+ */
 export class InvariantChecker implements Observer {
   readonly #cluster: Cluster
   readonly #hostStates = new Map<Host, HostState>()
@@ -107,7 +113,10 @@ export class InvariantChecker implements Observer {
     this.#checkLeases(holders)
   }
 
-  /** Only one node may act on the outside. Leases overlap only if a one-way firewall made a live primary look dead. */
+  /**
+   * Only one node may act on the outside. Leases overlap only if a one-way firewall made a live primary look
+   * dead.
+   */
   #checkLeases(holders: readonly Host[]): void {
     const { hosts, network } = this.#cluster
     const getParts = (host: Host) => host.incarnation!.replica.parts
@@ -139,7 +148,10 @@ export class InvariantChecker implements Observer {
     this.#hostStates.delete(host)
   }
 
-  /** Rolls the model back to what was fsynced. The catalog version may go back until the node replays or pulls it. */
+  /**
+   * Rolls the model back to what was fsynced. The catalog version may go back until the node replays or pulls
+   * it.
+   */
   lostPower(host: Host): void {
     this.#count('power cuts')
     const { version } = host.stores.shop.versions.current()
@@ -187,7 +199,10 @@ export class InvariantChecker implements Observer {
     this.#checkFlushed(host)
   }
 
-  /** Checks that compaction drops only entries whose effects are fsynced. A non-voter may drop any committed entry. */
+  /**
+   * Checks that compaction drops only entries whose effects are fsynced. A non-voter may drop any committed
+   * entry.
+   */
   #checkFlushed(host: Host): void {
     const { id, name, incarnation } = host
     if (incarnation === null) return
@@ -206,7 +221,10 @@ export class InvariantChecker implements Observer {
     this.#count(`${kind} snapshots installed`)
   }
 
-  /** Checks the limits of stock and codes, and that catalog versions are monotonic and have one digest on all nodes (P7). */
+  /**
+   * Checks the limits of stock and codes, and that catalog versions are monotonic and have one digest on all
+   * nodes (P7).
+   */
   shopWritten(host: Host): void {
     const { incarnation } = host
     if (incarnation === null) return
@@ -235,7 +253,9 @@ export class InvariantChecker implements Observer {
     return known
   }
 
-  /** Checks that every acknowledged log write survived the restart. Votes and append responses depend on that. */
+  /**
+   * Checks that every acknowledged log write survived the restart. Votes and append responses depend on that.
+   */
   #checkDurability(host: Host, { stores }: SimIncarnation): void {
     const { hardState, log } = this.#getState(host)
     const found = stores.log.hardState()
@@ -261,8 +281,8 @@ export class InvariantChecker implements Observer {
   }
 
   /**
-   * Checks Log Matching (Raft paper, section 5.3): entries with the same index and term are equal and follow the same term.
-   * By induction the logs are then equal up to that index.
+   * Checks Log Matching (Raft paper, section 5.3): entries with the same index and term are equal and follow
+   * the same term. By induction the logs are then equal up to that index.
    */
   #checkMatching(host: Host, previousTerm: number | null, entry: LogEntry): void {
     const place = `${entry.index} ${entry.term}`
@@ -296,7 +316,9 @@ export class InvariantChecker implements Observer {
     this.#checkCompleteness(host, term)
   }
 
-  /** Leader Completeness (Raft, section 5.4): a primary has everything that was committed in earlier terms. */
+  /**
+   * Leader Completeness (Raft, section 5.4): a primary has everything that was committed in earlier terms.
+   */
   #checkCompleteness(host: Host, term: number): void {
     const { log, resetIndex } = this.#getState(host)
     for (const [index, committed] of this.#committed) {

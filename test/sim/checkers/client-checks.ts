@@ -6,7 +6,10 @@ import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import { checkConservation } from './convergence.ts'
 
-/** A cart may complete in the background: after a takeover with too few responses, or when a guest's cart is merged. */
+/**
+ * A cart may complete in the background: after a takeover with too few responses, or when a guest's cart is
+ * merged.
+ */
 const readsMax = 15
 const readIntervalMs = 1_000
 
@@ -43,7 +46,10 @@ export async function checkCarts(
   }
 }
 
-/** Checks that every node of a healed cluster rejects the owner's revoked sessions and accepts a new one (P10). */
+/**
+ * Checks that every node of a healed cluster rejects the owner's revoked sessions and accepts a new one
+ * (P10).
+ */
 export async function checkSessions(cluster: Cluster, owner: AccountOwner, limitMs: number): Promise<void> {
   if (!(await cluster.until(() => owner.findAcceptedRevokedSession() === null, limitMs)))
     cluster.violation(`P10: ${owner.findAcceptedRevokedSession()}, which is revoked`)

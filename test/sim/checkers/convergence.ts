@@ -15,7 +15,10 @@ type RunningHost = { host: Host; incarnation: SimIncarnation }
 /** The largest page size that the stores accept. */
 const pageSize = 200
 
-/** Returns why the cluster has not converged yet, or null once all replicas agree and nothing awaits replication. */
+/**
+ * Returns why the cluster has not converged yet, or null once all replicas agree and nothing awaits
+ * replication.
+ */
 export function findDivergence(cluster: Cluster): string | null {
   const incarnations = cluster.incarnations()
   if (incarnations.length < cluster.inService.length) return 'not all nodes are up'
@@ -106,7 +109,10 @@ export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): 
   return null
 }
 
-/** Checks that all voters store the same orders, including every acknowledged one, with unique numbers (P2, P3, P4). */
+/**
+ * Checks that all voters store the same orders, including every acknowledged one, with unique numbers (P2,
+ * P3, P4).
+ */
 export function checkOrders(cluster: Cluster, shoppers: readonly SimShopper[]): void {
   const all = voters(cluster.incarnations())
   const tables = all.map(({ host, incarnation }) => ({ host, orders: allOrders(incarnation) }))
@@ -183,8 +189,8 @@ export function allOrders(incarnation: SimIncarnation): Map<OrderId, OrderRecord
 }
 
 /**
- * Checks that the quantity ordered plus the quantity left in the cart never exceeds the quantity added. This holds even
- * when the outcomes of requests are unknown.
+ * Checks that the quantity ordered plus the quantity left in the cart never exceeds the quantity added. This
+ * holds even when the outcomes of requests are unknown.
  */
 export function checkConservation(
   cluster: Cluster,

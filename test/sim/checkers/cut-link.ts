@@ -1,4 +1,6 @@
-/** Checks liveness with one link cut: both ends can place orders, and a settings change reaches every node. */
+/**
+ * Checks liveness with one link cut: both ends can place orders, and a settings change reaches every node.
+ */
 
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
@@ -19,7 +21,10 @@ const addAttemptsMax = 20
 /** Stands in for an API key revocation, which is also a settings change. */
 const marker: Setting<string> = { name: 'cut-link', schema: z.string(), initial: '' }
 
-/** Cuts one link of a healthy cluster, reports violations to the cluster, and restores the link. `variant` must be for sale. */
+/**
+ * Cuts one link of a healthy cluster, reports violations to the cluster, and restores the link. `variant`
+ * must be for sale.
+ */
 export async function checkCutLink(scene: Scene, variant: VariantId): Promise<void> {
   const { cluster } = scene
   if (cluster.inService.length < 3) return

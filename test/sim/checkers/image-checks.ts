@@ -1,4 +1,7 @@
-/** Checks that acknowledged images stay readable, and that removing a member waits until the others have its images. */
+/**
+ * Checks that acknowledged images stay readable, and that removing a member waits until the others have its
+ * images.
+ */
 
 import { isValidImageFile } from '../../../node/shop/images/file.ts'
 import type { ImageName } from '../../../node/util/image.ts'
@@ -11,7 +14,10 @@ function findMissing({ images }: Host, names: Iterable<ImageName>): ImageName[] 
   )
 }
 
-/** Checks that every node stores every acknowledged image. Call it once all nodes report that they are healthy. */
+/**
+ * Checks that every node stores every acknowledged image. Call it once all nodes report that they are
+ * healthy.
+ */
 export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<ImageName>): void {
   for (const host of cluster.inService) {
     const missing = findMissing(host, acknowledged)
@@ -23,8 +29,9 @@ export function checkImages(cluster: Cluster, acknowledged: ReadonlySet<ImageNam
 }
 
 /**
- * Starts observing the removal of `leaving` through `coordinator`, and returns the check to run when it succeeds. If the
- * coordinator saw `leaving` alive throughout, every member that it saw alive throughout must have the images of `leaving`.
+ * Starts observing the removal of `leaving` through `coordinator`, and returns the check to run when it
+ * succeeds. If the coordinator saw `leaving` alive throughout, every member that it saw alive throughout must
+ * have the images of `leaving`.
  */
 export function watchRemoval(
   cluster: Cluster,

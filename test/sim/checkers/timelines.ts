@@ -1,6 +1,6 @@
 /**
- * Checks shops restored from a common history (P13): no order or event number is reused, and no feed reader silently misses
- * an event.
+ * Checks shops restored from a common history (P13): no order or event number is reused, and no feed reader
+ * silently misses an event.
  */
 
 /** An event as a reader gets it. `orderNumber` is null for other events and for refused orders. */
@@ -33,7 +33,10 @@ export type TimelineRecord = {
   readonly resumptions: readonly Resumption[]
 }
 
-/** Reads each feed, then moves a reader between each pair of shops: from the newest event, and from the last common one. */
+/**
+ * Reads each feed, then moves a reader between each pair of shops: from the newest event, and from the last
+ * common one.
+ */
 export async function recordTimelines(shops: readonly TimelineProbe[]): Promise<TimelineRecord> {
   const feeds: { [shop: string]: readonly FeedEntry[] } = {}
   for (const shop of shops) {

@@ -7,7 +7,9 @@ import type { SeededRandom } from '../machines/random.ts'
 import { wallStartMs } from '../machines/scheduler.ts'
 import type { Client } from './client.ts'
 
-/** How a session was revoked: by a log entry, or by a logout that only one disk holds until it is committed. */
+/**
+ * How a session was revoked: by a log entry, or by a logout that only one disk holds until it is committed.
+ */
 type Revocation = 'log' | { readonly host: Host; readonly disk: MemberId }
 type Session = {
   readonly id: string
@@ -20,7 +22,10 @@ type Session = {
 
 const email = 'owner@sim.test'
 
-/** A client with one account and many sessions. Checks that every node rejects a revoked session permanently (P10). */
+/**
+ * A client with one account and many sessions. Checks that every node rejects a revoked session permanently
+ * (P10).
+ */
 export class AccountOwner {
   readonly #cluster: Cluster
   readonly #client: Client
@@ -144,7 +149,9 @@ export class AccountOwner {
   }
 }
 
-/** Whether the revocation must have survived. An uncommitted logout may be lost with the disk that held it. */
+/**
+ * Whether the revocation must have survived. An uncommitted logout may be lost with the disk that held it.
+ */
 function isDurablyRevoked({ end }: Session): boolean {
   if (end === null || end === 'log') return end === 'log'
   return !end.host.isRetired && end.host.id === end.disk

@@ -59,7 +59,10 @@ export class BackupClient {
     })
   }
 
-  /** Restores `file` and checks that it contains `decided`, the orders that were decided before the backup began. */
+  /**
+   * Restores `file` and checks that it contains `decided`, the orders that were decided before the backup
+   * began.
+   */
   #check(file: Buffer, decided: readonly PlacedOrder[]): void {
     const identity = { memberId: 'restored' as never, privateKey: new Uint8Array([1]) }
     const storeImage = (): void => undefined

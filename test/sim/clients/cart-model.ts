@@ -1,6 +1,6 @@
 /**
- * A model of one shopper's cart. From the responses so far it derives lower (P5) and upper (P6) bounds on what any later
- * read may return. Requests with an unknown outcome only widen the bounds.
+ * A model of one shopper's cart. From the responses so far it derives lower (P5) and upper (P6) bounds on
+ * what any later read may return. Requests with an unknown outcome only widen the bounds.
  */
 
 import { sumByVariant, type LineKey } from '../../../crdt/lines.ts'
@@ -11,7 +11,9 @@ export function nameLine({ variant, metadata }: LineKey): VariantId {
   return metadata === undefined ? variant : (`${variant} ${JSON.stringify(metadata)}` as VariantId)
 }
 
-/** Returns whether an entry adds to any line of a variant. An erased order no longer tells its lines apart. */
+/**
+ * Returns whether an entry adds to any line of a variant. An erased order no longer tells its lines apart.
+ */
 export function isOfVariant(entry: Entry, variant: VariantId): boolean {
   return entry.variant === variant || entry.variant.startsWith(`${variant} {`)
 }
@@ -90,7 +92,10 @@ export class CartModel {
     return entry
   }
 
-  /** Records a remove, set or order, which may remove every existing entry of `variants`. Call it before sending the request. */
+  /**
+   * Records a remove, set or order, which may remove every existing entry of `variants`. Call it before
+   * sending the request.
+   */
   beginRemoval(
     variants: VariantId | 'all',
     order: OrderId | null = null,
@@ -101,7 +106,10 @@ export class CartModel {
     return { entries, ending }
   }
 
-  /** Records the acknowledgment of a removal. If `sawAll`, the entries that the home server had to know are gone. */
+  /**
+   * Records the acknowledgment of a removal. If `sawAll`, the entries that the home server had to know are
+   * gone.
+   */
   confirmRemoval(
     { entries, ending }: { entries: Entry[]; ending: Removal },
     stamp: Stamp,
@@ -190,8 +198,8 @@ export class CartModel {
   }
 
   /**
-   * Returns the quantities of `variant` that a read may return. A null `view` is a read after convergence, which must reflect
-   * every acknowledged change.
+   * Returns the quantities of `variant` that a read may return. A null `view` is a read after convergence,
+   * which must reflect every acknowledged change.
    */
   limits(variant: VariantId, view: CartRead | null): Bounds {
     const known = (stamp: Stamp | null): boolean =>
@@ -210,7 +218,10 @@ export class CartModel {
     return limits
   }
 
-  /** Whether `view` must reflect the change: same home server and epoch, or assigned after the change was replicated. */
+  /**
+   * Whether `view` must reflect the change: same home server and epoch, or assigned after the change was
+   * replicated.
+   */
   #mustKnow(view: HomeEpoch, stamp: Stamp): boolean {
     if (view.epoch === stamp.epoch && view.node === stamp.node) return true
     if (!stamp.strong || view.epoch <= stamp.epoch) return false

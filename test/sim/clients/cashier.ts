@@ -130,7 +130,10 @@ export class Cashier {
       await this.send(order, { to: 'shipment-cancelled', shipmentNumber: 1 })
   }
 
-  /** Credits a small amount, and then says that it was for a line. Drawn transitions seldom come in that order. */
+  /**
+   * Credits a small amount, and then says that it was for a line. Drawn transitions seldom come in that
+   * order.
+   */
   async #assign(order: OrderId): Promise<void> {
     const amount = 1 + this.#random.below(100)
     if (await this.send(order, { to: 'credited', amount }))
@@ -141,7 +144,10 @@ export class Cashier {
       })
   }
 
-  /** Has an order's invoice issued anew, twice as by a double click. The second must find the first one's invoice. */
+  /**
+   * Has an order's invoice issued anew, twice as by a double click. The second must find the first one's
+   * invoice.
+   */
   async #reissue(order: OrderId): Promise<void> {
     const { outcome } = await this.#client.callAnyNode(async ({ orders }) => {
       const [number] = await orders.issueInvoice(order, 'Sim')
@@ -177,7 +183,10 @@ export class Cashier {
       else this.documents.push(toBookedDocument(invoice))
   }
 
-  /** Checks the order histories after healing: acknowledged transitions appear once, refused or unsent ones never. */
+  /**
+   * Checks the order histories after healing: acknowledged transitions appear once, refused or unsent ones
+   * never.
+   */
   check(): void {
     const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return

@@ -23,18 +23,27 @@ type ClerkOptions = {
   readonly shoppers: readonly SimShopper[]
 }
 
-/** A request with all its attempts. It is sent under its `name`, by which the orders' histories show what it has done. */
+/**
+ * A request with all its attempts. It is sent under its `name`, by which the orders' histories show what it
+ * has done.
+ */
 type Sent = { readonly name: string; readonly draft: Draft; readonly outcomes: Outcome<OrderRecord>[] }
 
 /** The errors by which the state machine refuses a draft. */
 const decisions = ['conflict', 'key-reused', 'precondition-failed', 'total-changed']
 
-/** Returns whether a request was acknowledged with a change. An edit that changes nothing succeeds without an entry. */
+/**
+ * Returns whether a request was acknowledged with a change. An edit that changes nothing succeeds without an
+ * entry.
+ */
 function hasApplied({ draft, outcomes }: Sent): boolean {
   return outcomes.some((one) => one.kind === 'done' && one.value.history.length !== draft.edit?.revision)
 }
 
-/** Creates, edits and exchanges orders, and checks that each request applies once, however often it is sent (P4). */
+/**
+ * Creates, edits and exchanges orders, and checks that each request applies once, however often it is sent
+ * (P4).
+ */
 export class Clerk {
   readonly #options: ClerkOptions
   readonly #sent: Sent[] = []
@@ -105,7 +114,10 @@ export class Clerk {
     return sent.outcomes.find((outcome) => outcome.kind === 'done')?.value ?? null
   }
 
-  /** Sends the request with this number, counted from 1, once more. If it has applied, the shop must not judge it anew. */
+  /**
+   * Sends the request with this number, counted from 1, once more. If it has applied, the shop must not judge
+   * it anew.
+   */
   async resend(number: number): Promise<void> {
     const { cluster, client } = this.#options
     const sent = this.#sent[number - 1]!
@@ -130,7 +142,10 @@ export class Clerk {
     return outcome
   }
 
-  /** Checks after healing that an acknowledged request has applied once and as it was sent, and a refused one never. */
+  /**
+   * Checks after healing that an acknowledged request has applied once and as it was sent, and a refused one
+   * never.
+   */
   check(): void {
     const { cluster } = this.#options
     const [first] = voters(cluster.incarnations())

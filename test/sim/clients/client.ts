@@ -8,7 +8,10 @@ import type { SeededRandom } from '../machines/random.ts'
 
 const requestTimeoutMs = 8_000
 const retriesMax = 6
-/** How long a forwarded request can still reach a paused or partitioned home server: until the connection closes. */
+/**
+ * How long a forwarded request can still reach a paused or partitioned home server: until the connection
+ * closes.
+ */
 const forwardedLifetimeMs = silentCloseMs + 3_000
 
 /** The result of an operation. `refused` means that it has not taken effect and never will. */
@@ -50,7 +53,10 @@ const retriedCodes: ReadonlySet<ErrorCode> = new Set([
 /** Counts by event name. */
 export type Tally = { [what: string]: number }
 
-/** Calls the node API as an HTTP client would: requests can be refused, lost or late, and are retried on other nodes. */
+/**
+ * Calls the node API as an HTTP client would: requests can be refused, lost or late, and are retried on other
+ * nodes.
+ */
 export class Client {
   readonly #cluster: Cluster
   readonly #random: SeededRandom
@@ -72,7 +78,10 @@ export class Client {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  /** Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to `retriesMax` times. */
+  /**
+   * Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to
+   * `retriesMax` times.
+   */
   async callAnyNode<T>(
     work: (api: NodeApi, host: Host, incarnation: SimIncarnation) => Promise<T>,
   ): Promise<Operation<T>> {
@@ -106,7 +115,10 @@ export class Client {
     return { outcome: last, ended: () => attempts.every(({ running }) => !running), sole: sent === 1 }
   }
 
-  /** Like `callAnyNode`, for work that is forwarded to the user's home server. Also reports which one executed it. */
+  /**
+   * Like `callAnyNode`, for work that is forwarded to the user's home server. Also reports which one executed
+   * it.
+   */
   async callHome<T>(
     user: UserId,
     work: (api: NodeApi, incarnation: SimIncarnation) => Promise<T>,
@@ -128,7 +140,8 @@ export class Client {
         const node =
           after === null ? null : (this.#cluster.hosts.find(({ id }) => id === after.home)?.name ?? null)
         const servedBy = isSame && after !== null && node !== null ? { node, epoch: after.epoch } : null
-        // Keep it with the value, because the two attempts of a hedged request may reach different home servers.
+        // Keep it with the value, because the two attempts of a hedged request may reach different home
+        // servers.
         return { value, servedBy }
       } finally {
         isRepeated ||= metrics.value('requests_repeated_total') > repeats
@@ -156,7 +169,9 @@ export class Client {
     return this.#random.pick(up.length > 0 && this.#random.chance(0.9) ? up : this.#cluster.hosts)
   }
 
-  /** Sends one attempt with random latency. The client's link is not affected by the cluster's network faults. */
+  /**
+   * Sends one attempt with random latency. The client's link is not affected by the cluster's network faults.
+   */
   #send<T>(
     host: Host,
     attempt: Attempt,

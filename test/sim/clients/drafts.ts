@@ -1,4 +1,7 @@
-/** Random drafts of orders that staff create, edit and exchange. They ignore the shop's state, so some must be refused. */
+/**
+ * Random drafts of orders that staff create, edit and exchange. They ignore the shop's state, so some must be
+ * refused.
+ */
 
 import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
 import type { OrderId, VariantId } from '../../../node/util/ids.ts'

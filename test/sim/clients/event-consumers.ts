@@ -14,7 +14,10 @@ const [outageMinMs, outageMaxMs] = [1_000, 12_000]
 const receiverFailsEvery = 3
 const setupAttemptsMax = 20
 
-/** Two integrations: one polls the event feed on any node, one receives webhooks. Neither may miss an event (P11). */
+/**
+ * Two integrations: one polls the event feed on any node, one receives webhooks. Neither may miss an event
+ * (P11).
+ */
 export class EventConsumers {
   readonly #cluster: Cluster
   readonly #client: Client

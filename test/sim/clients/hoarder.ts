@@ -1,6 +1,9 @@
 import { SimShopper, type SimShopperOptions } from './shopper.ts'
 
-/** The id of the hoarder's network. No other simulated shopper names one, so only the hoarder meets the limits. */
+/**
+ * The id of the hoarder's network. No other simulated shopper names one, so only the hoarder meets the
+ * limits.
+ */
 export const hoarderClient = 'hoarder'
 
 /** A shopper who keeps ordering tracked units from one network, and pays for nothing (P23). */

@@ -11,14 +11,17 @@ const merchantAddress = 'merchant@sim.test'
 /** The shoppers place more unpaid orders than the default limits would confirm. */
 const limits = { unverifiedPerAddressMax: mailLimitMax, unverifiedPerHourMax: mailLimitMax }
 
-/** Returns whether the SMTP server defers this e-mail until the end of the run. It does so for a quarter of the orders. */
+/**
+ * Returns whether the SMTP server defers this e-mail until the end of the run. It does so for a quarter of
+ * the orders.
+ */
 function isDeferred(subject: string): boolean {
   return /[0-3]$/.test(subject)
 }
 
 /**
- * The shop's e-mails, through an SMTP server that fails every third time, has outages, and keeps deferring some of them. Every
- * order has its confirmation (P22).
+ * The shop's e-mails, through an SMTP server that fails every third time, has outages, and keeps deferring
+ * some of them. Every order has its confirmation (P22).
  */
 export class Mailboxes {
   readonly #cluster: Cluster
@@ -87,8 +90,8 @@ export class Mailboxes {
   }
 
   /**
-   * Waits for the confirmation and the merchant's copy of every placed order, and checks that each has one Message-ID. The
-   * others must arrive while the deferred ones still wait.
+   * Waits for the confirmation and the merchant's copy of every placed order, and checks that each has one
+   * Message-ID. The others must arrive while the deferred ones still wait.
    */
   async check(limitMs: number): Promise<void> {
     const cluster = this.#cluster

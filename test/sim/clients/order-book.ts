@@ -29,8 +29,8 @@ export type PlacedOrder = {
   /** The requests that have reached a node. */
   readonly attempts: { readonly incarnation: SimIncarnation; isRunning: boolean }[]
   /**
-   * The variants that the latest attempt found sold out, if it ran alone and got no log entry. No earlier attempt may buy
-   * them (P17).
+   * The variants that the latest attempt found sold out, if it ran alone and got no log entry. No earlier
+   * attempt may buy them (P17).
    */
   soldOut: readonly VariantId[]
 }
@@ -54,7 +54,10 @@ export function toUnedited(order: OrderRecord): OrderRecord {
   return first === undefined ? order : { ...order, quote: undefined, lineMetadata: undefined, ...first }
 }
 
-/** Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision (P2, P3, P4, P7). */
+/**
+ * Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision
+ * (P2, P3, P4, P7).
+ */
 export class OrderBook {
   readonly #options: OrderBookOptions
   readonly all: PlacedOrder[] = []
@@ -175,7 +178,8 @@ export class OrderBook {
     const { outcome } = await client.callAnyNode((api) => api.orders.get(order.id as OrderId))
     if (outcome.kind === 'done') this.#recordResponse(order, outcome.value.order, model, null)
     else if (outcome.kind === 'refused' && outcome.fault.code === 'not-found' && order.acknowledged) {
-      // A pending order may be unknown to the node. A decided one must be found, or the read must fail with another code.
+      // A pending order may be unknown to the node. A decided one must be found, or the read must fail with
+      // another code.
       const text = `P2: ${order.request.key} got the response ${order.record?.status}, and is not found later`
       if (order.decided) cluster.violation(text)
       else client.count('pending orders not found')

@@ -54,7 +54,10 @@ export class PrivacyOfficer {
     )
   }
 
-  /** Checks after healing that an erased order keeps its contact only while it is open, and that no other order lost it. */
+  /**
+   * Checks after healing that an erased order keeps its contact only while it is open, and that no other
+   * order lost it.
+   */
   check(): void {
     const [first] = voters(this.#cluster.incarnations())
     if (first === undefined) return

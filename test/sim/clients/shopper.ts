@@ -29,10 +29,16 @@ export type Choices = Pick<OrderRequest, 'contact' | 'shippingMethod' | 'discoun
 
 /** Attempts are 500 ms apart. */
 const buyingAttemptsMax = 5
-/** Extra attempts for stale prices. Together they outlast the time a member pins its catalog for a snapshot transfer. */
+/**
+ * Extra attempts for stale prices. Together they outlast the time a member pins its catalog for a snapshot
+ * transfer.
+ */
 const stalePriceRetriesMax = 20
 
-/** A shopper who reads and changes a cart, orders and retries, and checks every response against a {@link CartModel}. */
+/**
+ * A shopper who reads and changes a cart, orders and retries, and checks every response against a
+ * {@link CartModel}.
+ */
 export class SimShopper {
   readonly name: string
   readonly #options: SimShopperOptions
@@ -185,7 +191,10 @@ export class SimShopper {
     if (!allowedCodes.includes(code)) this.#options.cluster.violation(`P9: ${what} was refused with ${code}`)
   }
 
-  /** An incomplete cart may name another home server than the one that responded, so its stamp guarantees nothing. */
+  /**
+   * An incomplete cart may name another home server than the one that responded, so its stamp guarantees
+   * nothing.
+   */
   #stamp({ epoch, home, complete }: CartView, strong: boolean): Stamp {
     const { nowMs: atMs } = this.#options.cluster
     if (!complete) return { epoch: Number.POSITIVE_INFINITY, node: home.node, atMs, strong: false }
@@ -229,7 +238,9 @@ export class SimShopper {
     }
   }
 
-  /** Returns the violations of a cart read after convergence, when every acknowledged change must be visible. */
+  /**
+   * Returns the violations of a cart read after convergence, when every acknowledged change must be visible.
+   */
   findFinalViolations(cart: CartView): string[] {
     const shown = new Map(cart.items.map((item) => [nameLine(item), item.quantity]))
     const variants = new Set([...this.model.variants(), ...shown.keys()])
@@ -282,7 +293,9 @@ export class SimShopper {
     }
   }
 
-  /** Returns the cart with the `total` and `hash` that a checkout page shows, or null if the request fails. */
+  /**
+   * Returns the cart with the `total` and `hash` that a checkout page shows, or null if the request fails.
+   */
   async quote(cart: CartView, { contact, ...choices }: Choices = {}): Promise<CartView | null> {
     const { client, manager } = this.#options
     if (!manager.isOpen) return cart
@@ -297,7 +310,9 @@ export class SimShopper {
     return seen === null || seen.cart.items.length === 0 ? null : await this.quote(seen.cart)
   }
 
-  /** Orders the same cart from two devices at once, with different keys and possibly at two home servers (P4). */
+  /**
+   * Orders the same cart from two devices at once, with different keys and possibly at two home servers (P4).
+   */
   async #orderTwice(user: UserId): Promise<void> {
     const views = await Promise.all([this.#readQuotedCart(), this.#readQuotedCart()])
     const placed = views.flatMap((cart) =>

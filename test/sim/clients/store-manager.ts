@@ -21,7 +21,10 @@ function isLogRefusal({ code }: SoukError): boolean {
   return code === 'precondition-failed' || code === 'not-found'
 }
 
-/** Sets shipping and tax, keeps some variants scarce, and creates limited codes. A shop without it stays plain. */
+/**
+ * Sets shipping and tax, keeps some variants scarce, and creates limited codes. A shop without it stays
+ * plain.
+ */
 export class StoreManager {
   /** The units that were put into the stock of each tracked variant. */
   readonly supplied = new Map<VariantId, number>()
@@ -42,7 +45,10 @@ export class StoreManager {
     this.#random = random
   }
 
-  /** Configures the checkout, tracks some of `variants`, and creates a code. Returns true if all was acknowledged. */
+  /**
+   * Configures the checkout, tracks some of `variants`, and creates a code. Returns true if all was
+   * acknowledged.
+   */
   async open(variants: readonly VariantId[]): Promise<boolean> {
     for (const variant of variants.slice(0, trackedCount))
       if (!(await this.track(variant, 1 + this.#random.below(6)))) return false
@@ -74,7 +80,10 @@ export class StoreManager {
     )
   }
 
-  /** Stops tracking, so that later liveness checks can order anything. Returns true if the change was acknowledged. */
+  /**
+   * Stops tracking, so that later liveness checks can order anything. Returns true if the change was
+   * acknowledged.
+   */
   async untrack(): Promise<boolean> {
     const changes = [...this.supplied.keys()].map((variant) => ({ variant, isTracked: false }))
     if (changes.length === 0) return true
@@ -112,7 +121,10 @@ export class StoreManager {
     await this.#send({ id: this.#nextId(), change: { variant, delta: units }, units })
   }
 
-  /** Resends the restocks whose outcome is unknown, so that `supplied` is exact. Returns true if all are decided. */
+  /**
+   * Resends the restocks whose outcome is unknown, so that `supplied` is exact. Returns true if all are
+   * decided.
+   */
   async resolveRestocks(): Promise<boolean> {
     return await this.#insist(async () => {
       for (const restock of this.#unknown.splice(0)) await this.#send(restock, true)

@@ -4,7 +4,10 @@ import type { SeededRandom } from '../machines/random.ts'
 /** The total of an order in minor units, and the quantities of its lines. */
 type OrderSize = { readonly total: number; readonly lines: readonly { readonly quantity: number }[] }
 
-/** Returns a payment, shipment, credit, refund or cancellation. It ignores the order's state, so many must be refused. */
+/**
+ * Returns a payment, shipment, credit, refund or cancellation. It ignores the order's state, so many must be
+ * refused.
+ */
 export function drawTransition(random: SeededRandom, { total, lines: ordered }: OrderSize): OrderChange {
   const amount = 1 + random.below(total)
   const line = random.below(ordered.length)

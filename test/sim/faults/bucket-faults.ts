@@ -5,7 +5,10 @@ import type { Cluster } from '../machines/cluster.ts'
 /** The share of runs with a bucket. It delays log compaction, which the other runs exercise more. */
 const bucketShare = 0.5
 
-/** Gives some runs a bucket. In turns it works, fails single requests in all ways, or fails all in one way, for one node or all. */
+/**
+ * Gives some runs a bucket. In turns it works, fails single requests in all ways, or fails all in one way,
+ * for one node or all.
+ */
 export function attachFaultyBucket(cluster: Cluster): SimBucket | null {
   const random = cluster.random.fork('bucket faults')
   if (!random.chance(bucketShare)) return null

@@ -21,7 +21,10 @@ const silentLogger: Logger = {
   error: () => undefined,
 }
 
-/** A non-member that holds the cluster secret, and sends forged messages that would break the cluster if accepted. */
+/**
+ * A non-member that holds the cluster secret, and sends forged messages that would break the cluster if
+ * accepted.
+ */
 export class Intruder {
   readonly id: MemberId
   readonly #cluster: Cluster

@@ -1,6 +1,6 @@
 /**
- * Decides which permanent disk losses are within the guarantees: a majority of voters and one replica of each cart must
- * survive.
+ * Decides which permanent disk losses are within the guarantees: a majority of voters and one replica of each
+ * cart must survive.
  */
 
 import type { CartDocument } from '../../../crdt/cart.ts'
@@ -62,8 +62,9 @@ export function newestMembers(cluster: Cluster): readonly MemberRecord[] {
 }
 
 /**
- * Returns the users whose cart has changes on `host` that no other member of its server set has. Replicas outside the set
- * do not count: they are dropped as soon as a member of the set, possibly `host`, has acknowledged them.
+ * Returns the users whose cart has changes on `host` that no other member of its server set has. Replicas
+ * outside the set do not count: they are dropped as soon as a member of the set, possibly `host`, has
+ * acknowledged them.
  */
 export function findSoleReplicas(cluster: Cluster, host: Host, users: readonly UserId[]): UserId[] {
   const members = newestMembers(cluster)

@@ -60,7 +60,10 @@ function cutOff(scene: Scene, host: Host | null): boolean {
   return true
 }
 
-/** Blocks traffic between two nodes, relayed traffic included, in one direction or both. Other pairs are unaffected. */
+/**
+ * Blocks traffic between two nodes, relayed traffic included, in one direction or both. Other pairs are
+ * unaffected.
+ */
 function cutBetween(scene: Scene, bothWays: boolean): boolean {
   const [one, other] = pair(scene)
   const cuts = bothWays
@@ -78,7 +81,10 @@ function cutBetween(scene: Scene, bothWays: boolean): boolean {
   return true
 }
 
-/** Cuts the direct link between two nodes, in one direction or both, by dropping or rejecting packets. Relays still work. */
+/**
+ * Cuts the direct link between two nodes, in one direction or both, by dropping or rejecting packets. Relays
+ * still work.
+ */
 export function cutLink(scene: Scene): { readonly ends: [Host, Host]; readonly restore: () => void } {
   const { network } = scene.cluster
   const [one, other] = scene.random.shuffle(pair(scene)) as [Host, Host]

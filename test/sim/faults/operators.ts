@@ -31,8 +31,8 @@ type DiskCopy = {
 }
 
 /**
- * Performs operator actions: primary transfers, drains, eligibility changes, joins, removals and disk replacements. Checks
- * first that the quorum and every cart survive, and retries until the outcome is known.
+ * Performs operator actions: primary transfers, drains, eligibility changes, joins, removals and disk
+ * replacements. Checks first that the quorum and every cart survive, and retries until the outcome is known.
  */
 export class Operators {
   readonly #scene: Scene
@@ -118,7 +118,10 @@ export class Operators {
     return true
   }
 
-  /** Adds a machine with a slow disk and removes an old one, often while the images are still being copied. Often repeats that. */
+  /**
+   * Adds a machine with a slow disk and removes an old one, often while the images are still being copied.
+   * Often repeats that.
+   */
   #move(): boolean {
     const { cluster, random } = this.#scene
     const old = cluster.inService
@@ -135,8 +138,8 @@ export class Operators {
   }
 
   /**
-   * Whether the host's current disk has joined. Until then, a removal by name would hit its old member, and a second wipe
-   * could let the pending join overtake that of the next disk.
+   * Whether the host's current disk has joined. Until then, a removal by name would hit its old member, and a
+   * second wipe could let the pending join overtake that of the next disk.
    */
   #isListed(host: Host): boolean {
     return this.#members().some(({ id }) => id === host.id)
@@ -208,7 +211,10 @@ export class Operators {
     })
   }
 
-  /** Whether the rollback is detectable: the network is healthy, and every other node has seen a later incarnation. */
+  /**
+   * Whether the rollback is detectable: the network is healthy, and every other node has seen a later
+   * incarnation.
+   */
   #willBeRefused({ host, incarnation, members }: DiskCopy): boolean {
     const { cluster } = this.#scene
     const others = cluster.inService.filter((other) => other !== host)
@@ -237,7 +243,10 @@ export class Operators {
     cluster.scheduler.after(retryDelayMs, () => void host.start())
   }
 
-  /** Marks the host's old member as replaceable, repeatedly, until the wiped host has joined under the same name. */
+  /**
+   * Marks the host's old member as replaceable, repeatedly, until the wiped host has joined under the same
+   * name.
+   */
   async #allowReplacement(host: Host): Promise<void> {
     const { cluster } = this.#scene
     // If the host is being removed, it has joined in the meantime.
@@ -289,8 +298,8 @@ export class Operators {
     }
     this.#scene.note(`${host.name} is removed`)
     await cluster.sleep(random.between(0, 6_000))
-    // Waits until the host has handed off its carts. While partitioned it may have acknowledged changes together with
-    // another removed member, and guarantee P5 covers those.
+    // Waits until the host has handed off its carts. While partitioned it may have acknowledged changes
+    // together with another removed member, and guarantee P5 covers those.
     while (findSoleReplicas(cluster, host, this.#users()).length > 0) await cluster.sleep(retryDelayMs)
     this.#scene.note(`shuts ${host.name} down permanently`)
     host.kill()

@@ -3,7 +3,9 @@ import type { WriteFault, StoreName } from '../machines/disk.ts'
 import type { Host } from '../machines/host.ts'
 import type { Action, Scene } from './scene.ts'
 
-/** A crash or disk failure hits one of the next `writesMax` writes, so it can land at any step of a protocol. */
+/**
+ * A crash or disk failure hits one of the next `writesMax` writes, so it can land at any step of a protocol.
+ */
 const writesMax = 30
 /** One hour is tolerated. The larger errors exceed every expiry time. */
 const clockErrorsMs = [3_600_000, 40 * dayMs, 1_000 * dayMs]
@@ -90,7 +92,10 @@ function failFlush(scene: Scene): boolean {
   return true
 }
 
-/** Changes a stored command that the durable rows contain, and kills the node, which has recent entries in memory. */
+/**
+ * Changes a stored command that the durable rows contain, and kills the node, which has recent entries in
+ * memory.
+ */
 function damageEntry(scene: Scene): boolean {
   const host = scene.pickTarget()
   if (host === null || !host.isUp) return false
@@ -197,7 +202,10 @@ function restartGracefully(scene: Scene): boolean {
   return true
 }
 
-/** Cuts the power of all hosts, and boots them three days later by their clocks. The end of the run sets those back. */
+/**
+ * Cuts the power of all hosts, and boots them three days later by their clocks. The end of the run sets those
+ * back.
+ */
 function causeDowntime(scene: Scene): boolean {
   const hosts = scene.cluster.inService
   for (const host of hosts) kill(scene, host, true)

@@ -8,7 +8,10 @@ import type { SeededRandom } from '../machines/random.ts'
 /** A fault or operator action. `perform` returns false if it is not possible right now. */
 export type Action = { readonly name: string; readonly weight: number; readonly perform: () => boolean }
 
-/** The context of fault injection: the cluster, a random stream, and helpers that pick targets and schedule repairs. */
+/**
+ * The context of fault injection: the cluster, a random stream, and helpers that pick targets and schedule
+ * repairs.
+ */
 export class Scene {
   readonly cluster: Cluster
   readonly random: SeededRandom
@@ -39,7 +42,9 @@ export class Scene {
     })
   }
 
-  /** Runs `work` after a delay from one of several ranges, because short and long outages find different bugs. */
+  /**
+   * Runs `work` after a delay from one of several ranges, because short and long outages find different bugs.
+   */
   laterInAnyRange(times: readonly (readonly [number, number])[], work: () => void): void {
     const [minMs, maxMs] = this.random.pick(times)
     this.later(minMs, maxMs, work)

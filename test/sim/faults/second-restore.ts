@@ -1,4 +1,7 @@
-/** Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13, P20). */
+/**
+ * Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three
+ * shops (P13, P20).
+ */
 
 import type { ShopEvent } from '../../../node/api.ts'
 import { isOpenStatus } from '../../../node/shop/orders/ledger/ledger.ts'
@@ -73,7 +76,10 @@ async function invoiceNewestOrder(cluster: SimulatedCluster): Promise<void> {
   await cluster.run(api.orders.issueInvoice(newest!, 'Restored'))
 }
 
-/** Lets every payment deadline pass in a shop that was just restored, and reports what it does to its orders by itself. */
+/**
+ * Lets every payment deadline pass in a shop that was just restored, and reports what it does to its orders
+ * by itself.
+ */
 async function checkReview(original: Cluster, shop: SimulatedCluster): Promise<void> {
   const incarnation = shop.up[0]!.incarnation!
   const before = allOrders(incarnation)
@@ -98,7 +104,10 @@ function checkInvoiceNumbers(original: Cluster, restored: readonly Cluster[]): v
     original.violation(`P20: after a restore, ${text}`)
 }
 
-/** Restores each file into its own cluster, and reports violations to `original`. The two files may be identical. */
+/**
+ * Restores each file into its own cluster, and reports violations to `original`. The two files may be
+ * identical.
+ */
 export async function restoreTwice(original: Cluster, files: readonly [Buffer, Buffer]): Promise<void> {
   const random = original.random.fork('second restore')
   const restored = files.map((file) => ({

@@ -5,8 +5,9 @@ import { pause } from '../../../node/util/timing.ts'
 import type { SeededRandom } from './random.ts'
 
 /**
- * What happens to a request. `slow` takes seconds, and `hung` times out. The others concern only writes: `full` refuses
- * uploads, `unanswered` fails although it took effect, and `late` fails and takes effect long after.
+ * What happens to a request. `slow` takes seconds, and `hung` times out. The others concern only writes:
+ * `full` refuses uploads, `unanswered` fails although it took effect, and `late` fails and takes effect long
+ * after.
  */
 export const bucketFaults = ['down', 'slow', 'hung', 'full', 'unanswered', 'late'] as const
 export type BucketFault = (typeof bucketFaults)[number]
@@ -58,7 +59,9 @@ export class SimBucket implements Bucket {
     }
   }
 
-  /** Returns the bucket as one process sees it. A request that was sent takes effect even if the process dies. */
+  /**
+   * Returns the bucket as one process sees it. A request that was sent takes effect even if the process dies.
+   */
   connect(node: string, clock: Clock, world: World): Bucket {
     const { random } = world
     const request = async <T>(

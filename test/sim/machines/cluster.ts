@@ -126,7 +126,10 @@ export class Cluster {
     return new Promise((resolve) => void this.scheduler.after(delayMs, resolve))
   }
 
-  /** Runs until `condition` holds, checking it after every event. Returns false if `limitMs` of virtual time pass first. */
+  /**
+   * Runs until `condition` holds, checking it after every event. Returns false if `limitMs` of virtual time
+   * pass first.
+   */
   async until(condition: () => boolean, limitMs: number): Promise<boolean> {
     return await this.scheduler.runUntil(() => {
       this.observer?.afterEvent()
@@ -139,7 +142,9 @@ export class Cluster {
     await this.until(() => this.nowMs >= untilMs, durationMs)
   }
 
-  /** Runs until the promise resolves and returns its value, or null if `limitMs` of virtual time pass first. */
+  /**
+   * Runs until the promise resolves and returns its value, or null if `limitMs` of virtual time pass first.
+   */
   async finish<T>(promise: Promise<T>, limitMs: number): Promise<T | null> {
     let result: { value: T } | null = null
     void promise.then((value) => (result = { value }))
@@ -152,7 +157,10 @@ export class Cluster {
     return this.#assignmentTimes.get(`${user} ${epoch} ${home}`) ?? null
   }
 
-  /** Starts all hosts. Returns true once they have formed one cluster with a primary, or false after `limitMs`. */
+  /**
+   * Starts all hosts. Returns true once they have formed one cluster with a primary, or false after
+   * `limitMs`.
+   */
   async boot(limitMs: number): Promise<boolean> {
     for (const host of this.hosts) host.start()
     let dueMs = 0

@@ -1,6 +1,6 @@
 /**
- * Fault injection for storage: wraps the real in-memory stores with crashes and I/O errors around any write, a full disk,
- * and power cuts that drop unsynced writes.
+ * Fault injection for storage: wraps the real in-memory stores with crashes and I/O errors around any write,
+ * a full disk, and power cuts that drop unsynced writes.
  */
 
 import { AssignmentTable, type AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
@@ -37,7 +37,10 @@ export type LogWrite = {
 }
 export type StoreName = keyof Stores
 
-/** A fault just before or after a write: a process crash (`kill`), a power cut (`cut`), or an I/O error (`fail`). */
+/**
+ * A fault just before or after a write: a process crash (`kill`), a power cut (`cut`), or an I/O error
+ * (`fail`).
+ */
 export type WriteFault = { kind: 'kill' | 'cut' | 'fail'; after: boolean }
 
 /** The events that a disk reports to its host. */
@@ -65,7 +68,9 @@ type DiskOptions = {
   readonly clock: Clock
   /** Null makes fsync instantaneous. */
   readonly flushTimes: FlushTimes | null
-  /** The durable state of stores whose unsynced writes from the previous process are still in the page cache. */
+  /**
+   * The durable state of stores whose unsynced writes from the previous process are still in the page cache.
+   */
   readonly flushed: FlushedStores
 }
 
@@ -95,7 +100,10 @@ export class FaultyDisk {
   #depth = 0
   /** The stores with writes that the hooks have not been notified of. */
   #dirty = new Set<StoreName>()
-  /** The store with a pending fault. It fires after the store method returns, because the checkers still read the store. */
+  /**
+   * The store with a pending fault. It fires after the store method returns, because the checkers still read
+   * the store.
+   */
   #due: StoreName | null = null
   #writesLeft: number | null = null
   #fault: WriteFault = { kind: 'kill', after: false }
@@ -124,18 +132,27 @@ export class FaultyDisk {
     }
   }
 
-  /** Injects a fault at the `count`-th write from now: before it, or after it is stored but before the caller returns. */
+  /**
+   * Injects a fault at the `count`-th write from now: before it, or after it is stored but before the caller
+   * returns.
+   */
   failAtWrite(count: number, writeFault: WriteFault): void {
     this.#writesLeft = count
     this.#fault = writeFault
   }
 
-  /** Makes the next asynchronous fsync of a store fail. Its writes stay readable, and a power cut still undoes them. */
+  /**
+   * Makes the next asynchronous fsync of a store fail. Its writes stay readable, and a power cut still undoes
+   * them.
+   */
   failFlush(store: StoreName): void {
     this.#failingFlush = store
   }
 
-  /** Simulates deleting the files. As in a real process, `notice` is called at the next fsync or within a second. */
+  /**
+   * Simulates deleting the files. As in a real process, `notice` is called at the next fsync or within a
+   * second.
+   */
   deleteFiles(notice: () => void): void {
     this.#onLoss = notice
     this.#options.clock.timer(1_000, () => this.#onLoss?.())
@@ -193,7 +210,9 @@ export class FaultyDisk {
     return this.#flushed.get('shop')?.appliedIndex ?? this.#real.shop.applied().index
   }
 
-  /** Wraps the methods of a store or table. A Proxy would be too slow for tens of thousands of calls per run. */
+  /**
+   * Wraps the methods of a store or table. A Proxy would be too slow for tens of thousands of calls per run.
+   */
   #wrap<T extends object>(store: StoreName, real: T): T {
     const wrapped: { [name: string]: unknown } = {}
     for (const [name, value] of Object.entries(real))
@@ -263,14 +282,20 @@ export class FaultyDisk {
       })
   }
 
-  /** Whether production would still retain this catalog version. The simulated store keeps all, for the checkers. */
+  /**
+   * Whether production would still retain this catalog version. The simulated store keeps all, for the
+   * checkers.
+   */
   #isRetained(versions: VersionTable, version: number): boolean {
     const newest = versions.current().version
     const needed = versions.oldestNeeded() ?? newest
     return version > newest - this.#options.catalogVersionsMax || version > needed
   }
 
-  /** Marks all writes as durable, including those made after the fsync began, which a real disk may also have stored. */
+  /**
+   * Marks all writes as durable, including those made after the fsync began, which a real disk may also have
+   * stored.
+   */
   #markFlushed(store: StoreName): void {
     this.#flushed.delete(store)
     if (store === 'log') this.#hooks.logFlushed()
@@ -285,7 +310,9 @@ export class FaultyDisk {
     }
   }
 
-  /** Runs one write with fault injection. `refuse` raises the equivalent of SQLITE_FULL, at once or at commit. */
+  /**
+   * Runs one write with fault injection. `refuse` raises the equivalent of SQLITE_FULL, at once or at commit.
+   */
   #write<T>(
     store: StoreName,
     work: () => T,
@@ -318,7 +345,10 @@ export class FaultyDisk {
     return result
   }
 
-  /** An `after` fault lands between the database swap and the log reset, which crash recovery must then repair. */
+  /**
+   * An `after` fault lands between the database swap and the log reset, which crash recovery must then
+   * repair.
+   */
   async #install(kind: 'full' | 'catalog', sink: SnapshotSink, swapped?: () => void): Promise<void> {
     if (this.#frozen) throw new Killed('this process was killed')
     const isFaultDue = this.#countWrite()

@@ -292,8 +292,8 @@ export class Host {
   }
 
   /**
-   * Kills the process, like `kill -9`. With `dark` the machine loses power: unsynced writes are lost and its address stops
-   * responding.
+   * Kills the process, like `kill -9`. With `dark` the machine loses power: unsynced writes are lost and its
+   * address stops responding.
    */
   kill(options: { dark?: boolean } = {}): void {
     const incarnation = this.incarnation

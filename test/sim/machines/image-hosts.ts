@@ -11,7 +11,10 @@ export function photo(name: string): DownloadResult {
   return { kind: 'body', bytes: Buffer.from(`photo ${name}`) }
 }
 
-/** The hosts outside the cluster from which nodes copy images, and a decoder for their files. Tests replace both. */
+/**
+ * The hosts outside the cluster from which nodes copy images, and a decoder for their files. Tests replace
+ * both.
+ */
 export class ImageHosts {
   /** Every URL that was requested, in order. */
   readonly requests: string[] = []

@@ -30,7 +30,10 @@ export class SimMailServer {
   }
 }
 
-/** Replaces the HTTP layer's e-mails. Each event of an order or account has one whose subject is its type and that id. */
+/**
+ * Replaces the HTTP layer's e-mails. Each event of an order or account has one whose subject is its type and
+ * that id.
+ */
 export const composePlainMail: ComposeMail = async (
   { type, subject, order, account }: ShopEvent,
   audience,

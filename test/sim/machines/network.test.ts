@@ -1,4 +1,7 @@
-/** Tests that the simulated network and scheduler are deterministic, and that their faults behave as specified. */
+/**
+ * Tests that the simulated network and scheduler are deterministic, and that their faults behave as
+ * specified.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { SimulatedFixture } from '../../node/core/network/simulated-fixture.ts'

@@ -1,6 +1,6 @@
 /**
- * The simulated network. Framing, handshakes and reconnection are production code; only the wire is simulated, and every
- * message crosses it as JSON.
+ * The simulated network. Framing, handshakes and reconnection are production code; only the wire is
+ * simulated, and every message crosses it as JSON.
  */
 
 import { hash } from 'node:crypto'
@@ -90,7 +90,10 @@ const mix = (hash: number, value: number): number => Math.imul(hash ^ value, 0x0
 /** What a firewall does with the packets of a cut link: it drops them, or responds with a reset. */
 export type CutMode = 'drop' | 'reject'
 
-/** Connects simulated nodes in virtual time, and injects latency, loss, duplication, reordering and partitions. */
+/**
+ * Connects simulated nodes in virtual time, and injects latency, loss, duplication, reordering and
+ * partitions.
+ */
 export class SimNetwork {
   readonly scheduler: Scheduler
   readonly random: SeededRandom
@@ -150,7 +153,10 @@ export class SimNetwork {
     return this.#callOutside(clock, () => this.mailServer.handle(mail))
   }
 
-  /** Delivers a request to another server. It arrives even if the sender crashes meanwhile; the response is then dropped. */
+  /**
+   * Delivers a request to another server. It arrives even if the sender crashes meanwhile; the response is
+   * then dropped.
+   */
   #callOutside<Response>(clock: SimClock, handle: () => Response): Promise<Response> {
     const travel = (work: () => void): void => void this.scheduler.after(this.#outside.between(1, 30), work)
     return new Promise((resolve) => {
@@ -198,7 +204,10 @@ export class SimNetwork {
     this.#blocked.clear()
   }
 
-  /** Stops a node's clock and closes its connections, like `kill -9`. With `dark`, peers get timeouts instead of resets. */
+  /**
+   * Stops a node's clock and closes its connections, like `kill -9`. With `dark`, peers get timeouts instead
+   * of resets.
+   */
   crash(id: MemberId, options: { dark?: boolean } = {}): void {
     const node = this.#nodes.get(id)
     if (node === undefined) return

@@ -1,6 +1,6 @@
 /**
- * Virtual time for deterministic simulation, modeled on TigerBeetle's VOPR. Events run by time, then in scheduling order,
- * and microtasks drain between them.
+ * Virtual time for deterministic simulation, modeled on TigerBeetle's VOPR. Events run by time, then in
+ * scheduling order, and microtasks drain between them.
  */
 
 import { setImmediate } from 'node:timers'
@@ -64,8 +64,8 @@ function before(one: Event, other: Event): boolean {
 }
 
 /**
- * Events per iteration of the real event loop. Each is its own immediate, so microtasks still drain between them. Polling
- * for I/O after every event cost 10% of the run time.
+ * Events per iteration of the real event loop. Each is its own immediate, so microtasks still drain between
+ * them. Polling for I/O after every event cost 10% of the run time.
  */
 const eventsPerLoop = 32
 
@@ -241,7 +241,10 @@ export type SimClockOptions = {
   wallOffsetMs?: number
 }
 
-/** The clock of one incarnation. While paused (SIGSTOP), due callbacks queue up. Once stopped (`kill -9`), none runs again. */
+/**
+ * The clock of one incarnation. While paused (SIGSTOP), due callbacks queue up. Once stopped (`kill -9`),
+ * none runs again.
+ */
 export class SimClock implements Clock {
   readonly #scheduler: Scheduler
   readonly #rate: number

@@ -31,7 +31,9 @@ const forwardPeers = 2
 /** The size of the deduplication cache, like gossipsub's seen cache. */
 const seenMessagesMax = 20_000
 
-/** The `Transport` of a simulated node: the production peer table and reconnection logic over simulated wires. */
+/**
+ * The `Transport` of a simulated node: the production peer table and reconnection logic over simulated wires.
+ */
 export class SimTransport implements Transport {
   readonly routing: Router
   readonly id: MemberId

@@ -7,8 +7,8 @@ import { silentCloseMs, type SimNetwork } from './network.ts'
 import type { SimTransport } from './transport.ts'
 
 /**
- * The retransmission interval of handshake frames during a cut. Other frames are dropped, which the protocols must
- * tolerate.
+ * The retransmission interval of handshake frames during a cut. Other frames are dropped, which the protocols
+ * must tolerate.
  */
 const retransmitMs = 200
 /** The send buffer limit, as in production, so that a slow peer cannot exhaust the sender's memory. */
@@ -34,7 +34,9 @@ export class SimWire {
   readonly #dialer: Endpoint
   readonly #listener: Endpoint
 
-  /** Opens the connection at the listener now, and at the dialer one delay later, when `connected` is called. */
+  /**
+   * Opens the connection at the listener now, and at the dialer one delay later, when `connected` is called.
+   */
   constructor(
     network: SimNetwork,
     dialer: SimTransport,
@@ -75,7 +77,10 @@ export class SimWire {
     for (const side of [this.#dialer, this.#listener]) this.#close(side, 0)
   }
 
-  /** Handles a crash of one endpoint. The peer gets a reset, or times out if the machine is off or unreachable. */
+  /**
+   * Handles a crash of one endpoint. The peer gets a reset, or times out if the machine is off or
+   * unreachable.
+   */
   died(id: MemberId, dark: boolean): void {
     const [mine, theirs] = this.#sides(id)
     mine.closed = true
@@ -147,7 +152,9 @@ export class SimWire {
     )
   }
 
-  /** Runs `callback` in the receiving node after a delay, unless the direction is cut at departure or arrival. */
+  /**
+   * Runs `callback` in the receiving node after a delay, unless the direction is cut at departure or arrival.
+   */
   #arrive(from: Endpoint, to: Endpoint, overtakes: boolean, callback: () => void, retransmits = false): void {
     const network = this.#network
     const { id: fromId } = from.transport

@@ -108,7 +108,10 @@ const hoarding: Scenario = {
   },
 }
 
-/** An order with the last unit and the last use of a code is not paid in time. Paused nodes make the hour cheap to simulate. */
+/**
+ * An order with the last unit and the last use of a code is not paid in time. Paused nodes make the hour
+ * cheap to simulate.
+ */
 const expiry: Scenario = {
   async run(simulation) {
     const { cluster } = simulation
@@ -132,8 +135,8 @@ const expiry: Scenario = {
 }
 
 /**
- * A partitioned home server holds an order. The merchant takes out the last unit, so a retry is refused without a
- * log entry. Then the variant is restocked, and the partition heals.
+ * A partitioned home server holds an order. The merchant takes out the last unit, so a retry is refused
+ * without a log entry. Then the variant is restocked, and the partition heals.
  */
 const restockAfterRefusal: Scenario = {
   async run(simulation) {
@@ -174,7 +177,10 @@ const refundInParts: Scenario = {
   },
 }
 
-/** Of four paid units, two ship and that is canceled twice, one ships, and one is refunded. Then three are to ship, and then the rest. */
+/**
+ * Of four paid units, two ship and that is canceled twice, one ships, and one is refunded. Then three are to
+ * ship, and then the rest.
+ */
 const shipmentInParts: Scenario = {
   async run(simulation) {
     const { cashier } = simulation
@@ -194,7 +200,10 @@ const shipmentInParts: Scenario = {
   },
 }
 
-/** Two orders get their invoices, and the seller changes in between. Then a backup from before both is restored twice. */
+/**
+ * Two orders get their invoices, and the seller changes in between. Then a backup from before both is
+ * restored twice.
+ */
 const invoicing: Scenario = {
   async run(simulation) {
     const { cashier, cluster, manager } = simulation
@@ -208,7 +217,10 @@ const invoicing: Scenario = {
   },
 }
 
-/** Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds, invoices or shipments (P7, P17 to P20, P23, P25). */
+/**
+ * Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds, invoices or shipments
+ * (P7, P17 to P20, P23, P25).
+ */
 export const bookMutants: readonly Mutant[] = [
   {
     name: 'applying an order accepts a total that has changed',

@@ -32,10 +32,15 @@ import {
 const sweepMs = 15_000
 /** Several times the number of edits after which a cart is compacted. */
 const editsMax = 1_000
-/** Anti-entropy does not run during the scenario, so it can't repair a replica before the takeover reads it. */
+/**
+ * Anti-entropy does not run during the scenario, so it can't repair a replica before the takeover reads it.
+ */
 const withoutAntiEntropy = { cartSyncIntervalMs: 600_000 }
 
-/** Creates a cart with one unit and waits until its whole server set has it, so that the next home server gets epoch 2. */
+/**
+ * Creates a cart with one unit and waits until its whole server set has it, so that the next home server gets
+ * epoch 2.
+ */
 async function createReplicatedCart(simulation: ScriptedSimulation, home: Host): Promise<void> {
   await simulation.createCart(home)
   await simulation.addToCart()
@@ -59,7 +64,10 @@ const clockJump: Scenario = {
   },
 }
 
-/** A partitioned home server accepts a change and dies. The change may be lost only if its response reported one ack. */
+/**
+ * A partitioned home server accepts a change and dies. The change may be lost only if its response reported
+ * one ack.
+ */
 const isolatedHomeDies: Scenario = {
   async run(simulation) {
     const { cluster, primary } = simulation
@@ -87,8 +95,9 @@ const powerCutAfterChange: Scenario = {
 }
 
 /**
- * Adds to a new cart while one member of its server set is unreachable, then kills the home server. Returns the dead `home`
- * and the `holder` of the only other copy. The member that missed the change gets further requests and becomes home next.
+ * Adds to a new cart while one member of its server set is unreachable, then kills the home server. Returns
+ * the dead `home` and the `holder` of the only other copy. The member that missed the change gets further
+ * requests and becomes home next.
  */
 async function loseHomeAfterChange(simulation: ScriptedSimulation): Promise<{ home: Host; holder: Host }> {
   const { cluster } = simulation
@@ -115,7 +124,10 @@ const takeoverByStaleReplica: Scenario = {
   },
 }
 
-/** The home server dies, and the only other node with the last change leaves the server set before the takeover. */
+/**
+ * The home server dies, and the only other node with the last change leaves the server set before the
+ * takeover.
+ */
 const takeoverAfterSetChange: Scenario = {
   cluster: { nodes: 4, nodeConfig: withoutAntiEntropy },
   async run(simulation) {
@@ -138,7 +150,10 @@ const takeoverAfterSetChange: Scenario = {
   },
 }
 
-/** The only other replica is down while a cart entry is removed and the cart is compacted. It returns with that entry. */
+/**
+ * The only other replica is down while a cart entry is removed and the cart is compacted. It returns with
+ * that entry.
+ */
 const replicaMissesCompaction: Scenario = {
   cluster: { nodeConfig: { serverSetSize: 2 } },
   async run(simulation) {
@@ -162,7 +177,10 @@ const replicaMissesCompaction: Scenario = {
   },
 }
 
-/** Adds to a cart while one member is cut off, and lets heartbeats and anti-entropy run. Returns the other two members. */
+/**
+ * Adds to a cart while one member is cut off, and lets heartbeats and anti-entropy run. Returns the other two
+ * members.
+ */
 async function missOneChange(simulation: ScriptedSimulation): Promise<{ home: Host; holder: Host }> {
   const home = simulation.primary
   await createReplicatedCart(simulation, home)

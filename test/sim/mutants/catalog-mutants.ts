@@ -11,10 +11,16 @@ import { otherVariant, variant, type Mutant, type Scenario, type ScriptedSimulat
 
 /** Far longer than a broadcast takes on a healthy network. */
 const broadcastMs = 500
-/** A node scrubs its rows once within two seconds of its start. After that, only the checker sees corrupt rows. */
+/**
+ * A node scrubs its rows once within two seconds of its start. After that, only the checker sees corrupt
+ * rows.
+ */
 const firstScrubMs = 3_000
 
-/** Commits a catalog version that the non-voter n4 misses, and returns n4. Afterwards it can receive but not send, so it can't pull. */
+/**
+ * Commits a catalog version that the non-voter n4 misses, and returns n4. Afterwards it can receive but not
+ * send, so it can't pull.
+ */
 async function missVersion(simulation: ScriptedSimulation): Promise<Host> {
   const { cluster } = simulation
   const nonVoter = cluster.host('n4')
@@ -26,7 +32,9 @@ async function missVersion(simulation: ScriptedSimulation): Promise<Host> {
   return nonVoter
 }
 
-/** Delivers the broadcast that is under way, lets the non-voter catch up, and checks the rows of all nodes. */
+/**
+ * Delivers the broadcast that is under way, lets the non-voter catch up, and checks the rows of all nodes.
+ */
 async function healAndCheck(simulation: ScriptedSimulation, nonVoter: Host): Promise<void> {
   const { cluster, primary } = simulation
   const { version } = primary.stores.shop.versions.current()

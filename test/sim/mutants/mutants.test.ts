@@ -1,6 +1,9 @@
 // @module-tag isolated
 
-/** Tests the simulator's checkers. Each mutant must violate a guarantee in its scenario, and the intact product must not. */
+/**
+ * Tests the simulator's checkers. Each mutant must violate a guarantee in its scenario, and the intact
+ * product must not.
+ */
 
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { seed } from '../../harness/settings.ts'

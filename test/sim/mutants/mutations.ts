@@ -5,8 +5,9 @@ import { vi } from 'vitest'
 type AnyFunction = (...values: never[]) => unknown
 
 /**
- * Replaces a method on a class prototype, or a function on a module namespace (`import * as`). `mutation` gets the
- * original, bound to `this`, followed by the arguments. Calls to a function from inside its own module are not affected.
+ * Replaces a method on a class prototype, or a function on a module namespace (`import * as`). `mutation`
+ * gets the original, bound to `this`, followed by the arguments. Calls to a function from inside its own
+ * module are not affected.
  */
 export function mutate<Name extends string, Target extends Record<Name, AnyFunction>>(
   target: Target,

@@ -29,7 +29,10 @@ const sameCartTwice: Scenario = {
   },
 }
 
-/** The primary places an order, but its response is lost. The home server, a non-voter, proposes the order again. */
+/**
+ * The primary places an order, but its response is lost. The home server, a non-voter, proposes the order
+ * again.
+ */
 const lostResponse: Scenario = {
   cluster: { nodes: 4 },
   async run(simulation) {
@@ -68,8 +71,8 @@ const priceChangeDuringCheckout: Scenario = {
 }
 
 /**
- * All RPCs are lost for a while after the shopper orders. The primary stays the same and the cart has no other replica,
- * so only the outbox's own retries can get the order decided.
+ * All RPCs are lost for a while after the shopper orders. The primary stays the same and the cart has no
+ * other replica, so only the outbox's own retries can get the order decided.
  */
 const outageDuringCheckout: Scenario = {
   cluster: { nodeConfig: { serverSetSize: 1, cartAcks: 1 } },
@@ -154,7 +157,8 @@ export const orderMutants: readonly Mutant[] = [
     scenario: outageDuringCheckout,
     violation: /P3: key got the response 202 and is still pending/,
     apply: () => {
-      // The cart also holds the intent, so losing the row alone violates no guarantee. The retries must be disabled too.
+      // The cart also holds the intent, so losing the row alone violates no guarantee. The retries must be
+      // disabled too.
       mutate(OutboxTable.prototype, 'put', () => undefined)
       mutate(outboxPlan, 'planOutbox', (plan, entries, nowMs) =>
         plan(

@@ -12,7 +12,9 @@ import { stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
 /** Long enough for every node to fetch a member list and act on it. */
 const intrusionMs = 5_000
 
-/** A non-member with the cluster secret connects to all nodes and announces a member list that removes them. */
+/**
+ * A non-member with the cluster secret connects to all nodes and announces a member list that removes them.
+ */
 const intrusion: Scenario = {
   async run(simulation) {
     const { cluster } = simulation

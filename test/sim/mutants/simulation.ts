@@ -14,7 +14,10 @@ import { StoreManager } from '../clients/store-manager.ts'
 import { Cluster, type ClusterOptions } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 
-/** A script of requests and faults that forces the situation in which one rule matters. It must work for any seed. */
+/**
+ * A script of requests and faults that forces the situation in which one rule matters. It must work for any
+ * seed.
+ */
 export type Scenario = {
   /** Overrides the default cluster: three voters with production settings. */
   readonly cluster?: Partial<Pick<ClusterOptions, 'nodes' | 'eligible' | 'nodeConfig' | 'limits'>>
@@ -34,7 +37,10 @@ export type Mutant = {
 
 /** The longest that one step of a scenario may take, in virtual time. */
 export const stepLimitMs = 60_000
-/** How many times a scenario cuts the power, because a periodic write may happen to fsync just before any single cut. */
+/**
+ * How many times a scenario cuts the power, because a periodic write may happen to fsync just before any
+ * single cut.
+ */
 export const powerCuts = 4
 /** Two variants of the simulated catalog, in different products. */
 export const variant = 'variant-0' as VariantId
@@ -45,7 +51,10 @@ const pollIntervalMs = 50
 /** A CPU load high enough to lose every choice of a home server, but too low to count as overload. */
 const busyPercent = 40
 
-/** The steps from which scenarios are built. Each step runs the simulation until it is done, and throws if it can't be. */
+/**
+ * The steps from which scenarios are built. Each step runs the simulation until it is done, and throws if it
+ * can't be.
+ */
 export class ScriptedSimulation {
   readonly cluster: Cluster
   readonly watch: InvariantChecker
@@ -162,7 +171,10 @@ export class ScriptedSimulation {
     )
   }
 
-  /** Cuts the power of all nodes at once, which drops their unflushed writes. Then starts them and waits for `settle`. */
+  /**
+   * Cuts the power of all nodes at once, which drops their unflushed writes. Then starts them and waits for
+   * `settle`.
+   */
   async cutPowerAndRestart(): Promise<void> {
     for (const host of this.cluster.hosts) host.kill({ dark: true })
     for (const host of this.cluster.hosts) host.start()
@@ -175,7 +187,10 @@ export class ScriptedSimulation {
     this.cluster.network.partition([[host.id], others.map(({ id }) => id)])
   }
 
-  /** Makes `home` the least loaded node, so that it is the next home server chosen in any server set that has it. */
+  /**
+   * Makes `home` the least loaded node, so that it is the next home server chosen in any server set that has
+   * it.
+   */
   async preferAsHome(home: Host): Promise<void> {
     const { cluster } = this
     for (const host of cluster.hosts) host.loadPercent = host === home ? 0 : busyPercent
@@ -186,7 +201,9 @@ export class ScriptedSimulation {
     await this.poll('all nodes know the loads', () => cluster.hosts.every(knowsLoads))
   }
 
-  /** Makes the shopper a guest with an empty cart at the home server `home`, and sends further requests there. */
+  /**
+   * Makes the shopper a guest with an empty cart at the home server `home`, and sends further requests there.
+   */
   async createCart(home: Host): Promise<void> {
     await this.preferAsHome(home)
     this.client.target = home
@@ -201,7 +218,9 @@ export class ScriptedSimulation {
     assert(this.shopper.model.entries.at(-1)?.stamp, 'the addition was not acknowledged')
   }
 
-  /** Reads the cart. Returns a function that orders the cart as it was shown, under the given idempotency key. */
+  /**
+   * Reads the cart. Returns a function that orders the cart as it was shown, under the given idempotency key.
+   */
   async beginCheckout(choices: Choices = {}): Promise<(key: string) => Promise<PlacedOrder>> {
     const { shopper, user } = this
     const seen = await this.finish(shopper.readCart())

@@ -10,7 +10,10 @@ import { checkShopBooks } from '../checkers/book-checks.ts'
 import { mutate } from './mutations.ts'
 import { variant, type Mutant, type Scenario } from './simulation.ts'
 
-/** An order of three units is paid and edited to two. It ships, and one unit is exchanged. Each request is a double click, and the edit is sent again at the end. */
+/**
+ * An order of three units is paid and edited to two. It ships, and one unit is exchanged. Each request is a
+ * double click, and the edit is sent again at the end.
+ */
 const telephoneOrder: Scenario = {
   async run(simulation) {
     const { cashier, clerk, cluster, manager } = simulation

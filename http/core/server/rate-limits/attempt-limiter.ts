@@ -11,7 +11,10 @@ const loginWindowMs = 300_000
 export const loginFailuresMax = 20
 /** An account counts as under attack once it has this many failed logins across all IP addresses. */
 export const attackedAccountFailuresMin = 100
-/** The limit of failed logins per IP address for an account under attack. It is above 0, so the owner can log in. */
+/**
+ * The limit of failed logins per IP address for an account under attack. It is above 0, so the owner can log
+ * in.
+ */
 export const attackedAccountLoginFailuresMax = 3
 
 /** Hashes the email, so that the counters hold no personal data. */
@@ -19,10 +22,15 @@ function hashAccount(text: string): string {
   return createHash('sha256').update(normalizeEmail(text)).digest('base64url')
 }
 
-/** Limits password guesses, order lookups, password resets, withdrawals, registrations and new guests on this node. */
+/**
+ * Limits password guesses, order lookups, password resets, withdrawals, registrations and new guests on this
+ * node.
+ */
 export class AttemptLimiter {
   readonly #limits: IpLimits
-  /** Failed logins per pair of account and IP address. `#accounts` and `#addresses` count them by each alone. */
+  /**
+   * Failed logins per pair of account and IP address. `#accounts` and `#addresses` count them by each alone.
+   */
   readonly #attempts = new WindowCounter(loginWindowMs)
   readonly #accounts = new WindowCounter(loginWindowMs)
   readonly #addresses = new WindowCounter(loginWindowMs)
@@ -39,8 +47,9 @@ export class AttemptLimiter {
   }
 
   /**
-   * Runs a password check, and counts a failure if it throws `failureCode`. Limits apply per IP address, so an attacker
-   * cannot lock the owner out. While an account is under a distributed attack, each address gets only a few attempts.
+   * Runs a password check, and counts a failure if it throws `failureCode`. Limits apply per IP address, so
+   * an attacker cannot lock the owner out. While an account is under a distributed attack, each address gets
+   * only a few attempts.
    *
    * @throws `too-many-requests` at a limit.
    */
@@ -65,13 +74,19 @@ export class AttemptLimiter {
     return value
   }
 
-  /** Runs an order lookup, and counts a failure if it throws `not-found`. @throws `too-many-requests` at the limit. */
+  /**
+   * Runs an order lookup, and counts a failure if it throws `not-found`.
+   * @throws `too-many-requests` at the limit.
+   */
   async withOrderNumber<T>(address: string, run: () => Promise<T>): Promise<T> {
     this.#hourly.orderNumbersPerHour.requireBelow(address, this.#limits.orderNumbersPerHour)
     return await countFailure([[this.#hourly.orderNumbersPerHour, address]], 'not-found', run)
   }
 
-  /** Counts a request against an hourly limit of its IP address. @throws `too-many-requests` at the limit. */
+  /**
+   * Counts a request against an hourly limit of its IP address.
+   * @throws `too-many-requests` at the limit.
+   */
   count(limit: keyof IpLimits & `${string}PerHour`, address: string): void {
     this.#hourly[limit].requireBelow(address, this.#limits[limit])
     this.#hourly[limit].increment(address)
@@ -79,8 +94,8 @@ export class AttemptLimiter {
 }
 
 /**
- * Runs an attempt, and counts it if it throws `failureCode`. The counters are incremented beforehand and decremented on any
- * other outcome, so that concurrent attempts cannot exceed the limit.
+ * Runs an attempt, and counts it if it throws `failureCode`. The counters are incremented beforehand and
+ * decremented on any other outcome, so that concurrent attempts cannot exceed the limit.
  */
 async function countFailure<T>(
   counts: readonly (readonly [WindowCounter, key: string])[],

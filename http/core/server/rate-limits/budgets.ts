@@ -3,11 +3,14 @@
 import type { Rate } from './token-buckets.ts'
 
 /**
- * The rate limits that are measured in milliseconds of event loop time. Each kind of request has its own, so that a flood
- * of searches does not block a checkout.
+ * The rate limits that are measured in milliseconds of event loop time. Each kind of request has its own, so
+ * that a flood of searches does not block a checkout.
  */
 export type TimeBudget = 'search' | 'shop' | 'files' | 'system'
-/** The rate limits that count operations, for costs other than event loop time, such as disk writes and log entries. */
+/**
+ * The rate limits that count operations, for costs other than event loop time, such as disk writes and log
+ * entries.
+ */
 export type CountBudget =
   | 'cartChanges'
   | 'orders'
@@ -26,7 +29,10 @@ export type Budget = TimeBudget | CountBudget
 type Rates = {
   /** For each IP address. */
   readonly address?: Rate
-  /** The rate per IP address for slow requests. Only the time beyond `fastRequestMs` of each request is charged. */
+  /**
+   * The rate per IP address for slow requests. Only the time beyond `fastRequestMs` of each request is
+   * charged.
+   */
   readonly slowRequests?: Rate
   /** For each shopper. */
   readonly shopper?: Rate
@@ -35,14 +41,18 @@ type Rates = {
 /** The token bucket rates of all rate limits, by name. */
 export type Budgets = { readonly [name in Budget]: Rates }
 
-/** Only a request's time beyond this is charged to the `slowRequests` rate limit. Ordinary lists and searches take less. */
+/**
+ * Only a request's time beyond this is charged to the `slowRequests` rate limit. Ordinary lists and searches
+ * take less.
+ */
 export const fastRequestMs = 2
 
 /**
- * Returns the rate limits for `shoppers` behind one IP address (--shoppers-per-address). Of 1,000 shoppers, 150 are assumed
- * to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms. The 1,000
- * change carts 33 times a second, 30 log in and 10 mistype a code per minute, and all order in one minute and again half an hour later. Only the
- * `address` rates grow with `shoppers`, so the other rates always protect the node.
+ * Returns the rate limits for `shoppers` behind one IP address (--shoppers-per-address). Of 1,000 shoppers,
+ * 150 are assumed to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360
+ * images at 0.3 ms. The 1,000 change carts 33 times a second, 30 log in and 10 mistype a code per minute, and
+ * all order in one minute and again half an hour later. Only the `address` rates grow with `shoppers`, so the
+ * other rates always protect the node.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({
@@ -55,7 +65,8 @@ export function computeBudgets(shoppers: number): Budgets {
     slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
-  // Each shopper's limit on operations is a tenth of that for 1,000 shoppers, enough to fill a cart in one burst.
+  // Each shopper's limit on operations is a tenth of that for 1,000 shoppers, enough to fill a cart in one
+  // burst.
   const count = (perSecond: number, burst: number): Rates => ({
     address: scale(factor, perSecond, burst),
     shopper: scale(0.1, perSecond, burst),
@@ -72,7 +83,8 @@ export function computeBudgets(shoppers: number): Budgets {
     payments: count(2, 2_000),
     accountChanges: count(0.5, 500),
     feeds: { address: { perSecond: 1 / 60, burst: 10 } },
-    // A PDF takes a few tenths of a second on a worker thread. Links open it without a session, so its order counts as the shopper.
+    // A PDF takes a few tenths of a second on a worker thread. Links open it without a session, so its order
+    // counts as the shopper.
     documents: {
       address: scale(Math.max(1, shoppers / 1_000), 0.5, 30),
       shopper: { perSecond: 1 / 30, burst: 10 },

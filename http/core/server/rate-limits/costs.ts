@@ -1,11 +1,20 @@
 import type { CountBudget, TimeBudget } from './budgets.ts'
 
-/** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */
+/**
+ * What one request is charged, besides the measured time of its handler's synchronous part and the size of
+ * its response.
+ */
 export type Cost = {
   readonly budget: TimeBudget
-  /** A fixed charge in milliseconds. It estimates unmeasured work: code after an `await`, and work on other members. */
+  /**
+   * A fixed charge in milliseconds. It estimates unmeasured work: code after an `await`, and work on other
+   * members.
+   */
   readonly ms: number
-  /** The extra time that is charged if the handler throws. A shopper's endpoint never does: it returns its errors. */
+  /**
+   * The extra time that is charged if the handler throws. A shopper's endpoint never does: it returns its
+   * errors.
+   */
   readonly failureMs?: number
   /** A rate limit on the number of operations, against which the request also counts. */
   readonly counts?: CountBudget
@@ -26,7 +35,10 @@ export const costs = {
   system: { budget: 'system', ms: 0.2 },
   /** One page of orders can be 2 MB. */
   orderList: { budget: 'shop', ms: 10 },
-  /** The number of orders has its own limit, which exempts retries. A refusal costs no more, for the losers of a flash sale. */
+  /**
+   * The number of orders has its own limit, which exempts retries. A refusal costs no more, for the losers of
+   * a flash sale.
+   */
   order: { budget: 'shop', ms: 3 },
   cartChange: { ...remote, counts: 'cartChanges' },
   accountChange: { ...remote, counts: 'accountChanges' },

@@ -11,8 +11,8 @@ import type { Client } from './rate-limiter.ts'
 export type Handler = (context: Context) => Response | Promise<Response>
 
 /**
- * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key is never
- * rejected.
+ * Charges the fixed cost of a request, and returns the client that was charged. A request with an API key is
+ * never rejected.
  *
  * @throws `too-many-requests` if the client has used up one of the budgets.
  */
@@ -30,7 +30,10 @@ export function admit(shop: AppContext, context: Context, { budget, ms, counts }
   return client
 }
 
-/** Wraps a handler with rate limiting. Each request is also charged for its running time and the size of its response. */
+/**
+ * Wraps a handler with rate limiting. Each request is also charged for its running time and the size of its
+ * response.
+ */
 export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler {
   const { limiter } = shop
   const { budget, failureMs = 0 } = cost

@@ -6,17 +6,25 @@ import { throttledLogIntervalMs } from '../../limits.ts'
 import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './budgets.ts'
 import { TokenBuckets } from './token-buckets.ts'
 
-/** The client that a request is charged to: its IP address, and the shopper if there is a session, or the order that stands for them. */
+/**
+ * The client that a request is charged to: its IP address, and the shopper if there is a session, or the
+ * order that stands for them.
+ */
 export type Client = { readonly address: string; readonly user?: UserId | OrderId | undefined }
 
-/** The most time charged for one request. A longer time means a process stall, which the client did not cause. */
+/**
+ * The most time charged for one request. A longer time means a process stall, which the client did not cause.
+ */
 const measuredMsMax = 200
 /** Reading, serializing and compressing this many characters of a response takes about a millisecond. */
 const charactersPerMs = 40_000
 
 type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/** Enforces this node's rate limits. A request needs a token in the buckets of both its IP address and its shopper. */
+/**
+ * Enforces this node's rate limits. A request needs a token in the buckets of both its IP address and its
+ * shopper.
+ */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: ThrottledLog
@@ -75,7 +83,8 @@ export class RateLimiter {
     } finally {
       const tookMs = Math.min(this.#nowMs() - beganMs, measuredMsMax)
       this.charge(budget, client, tookMs)
-      // A request faster than `fastRequestMs` refunds tokens, which offsets requests that the OS scheduler delayed.
+      // A request faster than `fastRequestMs` refunds tokens, which offsets requests that the OS scheduler
+      // delayed.
       this.#buckets.get(budget)?.slowRequests?.charge(client.address, tookMs - fastRequestMs)
     }
   }

@@ -1,12 +1,17 @@
 import { LruMap } from '../../../../node/util/lru.ts'
 
-/** The parameters of a token bucket: it holds up to `burst` tokens, and gains `perSecond` tokens each second. */
+/**
+ * The parameters of a token bucket: it holds up to `burst` tokens, and gains `perSecond` tokens each second.
+ */
 export type Rate = { readonly perSecond: number; readonly burst: number }
 
 /** The most token buckets in memory, at about 150 bytes each. An evicted bucket counts as full again. */
 const keysMax = 20_000
 
-/** One token bucket per key. A bucket may go into debt, because the cost of a request is often known only afterward. */
+/**
+ * One token bucket per key. A bucket may go into debt, because the cost of a request is often known only
+ * afterward.
+ */
 export class TokenBuckets {
   readonly #burst: number
   readonly #msPerToken: number

@@ -22,7 +22,10 @@ export class WindowCounter {
     return this.#findWindow(key)?.count ?? 0
   }
 
-  /** Checks the limit without counting. @throws `too-many-requests` if the key has reached `max` in its window. */
+  /**
+   * Checks the limit without counting.
+   * @throws `too-many-requests` if the key has reached `max` in its window.
+   */
   requireBelow(key: string, max: number): void {
     const window = this.#findWindow(key)
     if (window === undefined || window.count < max) return

@@ -157,7 +157,8 @@ export class Assets {
     const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
     const asset = this.#files.get(stem + extension)
     if (asset === undefined) return null
-    // Cache forever only if the URL's hash matches this file. In a rolling upgrade, it may be from another release.
+    // Cache forever only if the URL's hash matches this file. In a rolling upgrade, it may be from another
+    // release.
     return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
   }
 }

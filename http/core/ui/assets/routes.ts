@@ -4,10 +4,16 @@ import type { Encoding } from '../../server/compression.ts'
 import { costs } from '../../server/rate-limits/costs.ts'
 import type { Assets } from './assets.ts'
 
-/** The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened directly. */
+/**
+ * The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened
+ * directly.
+ */
 const svgPolicy = "default-src 'none'; style-src 'unsafe-inline'; sandbox"
 
-/** Returns an asset in the best encoding that the client accepts. @throws `not-found` */
+/**
+ * Returns an asset in the best encoding that the client accepts.
+ * @throws `not-found`
+ */
 export async function readAsset(assets: Assets, name: string, accepted: Encoding | null) {
   const found = assets.find(name)
   if (found === null) throw new SoukError('not-found', 'there is no such file')

@@ -4,7 +4,9 @@ import type { Look } from '../theme/branding.ts'
 import { computePalettes } from '../theme/colors.ts'
 import { getColorScheme } from '../theme/styles.ts'
 
-/** Renders the service worker's offline page. Its styles are inline, because nothing else can be loaded then. */
+/**
+ * Renders the service worker's offline page. Its styles are inline, because nothing else can be loaded then.
+ */
 export function waitingPage({ brand: { name }, theme, i18n }: Look): string {
   const t = (key: MessageKey): string => escapeHtml(i18n.t(key))
   const { light, dark } = computePalettes(theme)

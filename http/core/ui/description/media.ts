@@ -20,7 +20,9 @@ function readPixels(attributes: Attributes, side: 'width' | 'height'): number | 
   return Math.round(Number(/^(\d{1,4}(\.\d{1,8})?)(px)?$/.exec(length)?.[1])) || undefined
 }
 
-/** Returns the attributes that load an image lazily, at the merchant's size. An uploaded image is responsive. */
+/**
+ * Returns the attributes that load an image lazily, at the merchant's size. An uploaded image is responsive.
+ */
 export function toImageAttributes(src: string, attributes: Attributes): Attributes {
   const own = parseImageUrl(src)
   let [width, height] = [readPixels(attributes, 'width'), readPixels(attributes, 'height')]

@@ -1,4 +1,7 @@
-/** Reads a merchant's HTML as a stream of events, so that pages, plain text and import warnings agree on its content. */
+/**
+ * Reads a merchant's HTML as a stream of events, so that pages, plain text and import warnings agree on its
+ * content.
+ */
 
 import { Parser } from 'htmlparser2'
 
@@ -49,8 +52,8 @@ function isHidden(attributes: Attributes): boolean {
 }
 
 /**
- * Visits the content that a browser would show, and closes every element that it opens. Returns false, and stops, if the
- * markup is nested deeper than `depthMax`.
+ * Visits the content that a browser would show, and closes every element that it opens. Returns false, and
+ * stops, if the markup is nested deeper than `depthMax`.
  */
 export function parseMarkup(markup: string, visitor: Visitor): boolean {
   const open: { readonly isVisited: boolean; readonly showsContent: boolean; readonly showsText: boolean }[] =

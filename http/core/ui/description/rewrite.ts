@@ -1,4 +1,7 @@
-/** Translates the HTML that editors write into the elements and classes that pages show. This is not a sanitizer. */
+/**
+ * Translates the HTML that editors write into the elements and classes that pages show. This is not a
+ * sanitizer.
+ */
 
 import { escapeHtml } from '../format.ts'
 import { findImageSource, findMediaUrl, toImageAttributes } from './media.ts'
@@ -25,7 +28,10 @@ export const keptAttributes: { readonly [element: string]: readonly string[] } =
   details: ['open'],
 }
 
-/** The classes that stand in for inline styles, which the CSP forbids. Colors and fonts are left to the shop's theme. */
+/**
+ * The classes that stand in for inline styles, which the CSP forbids. Colors and fonts are left to the shop's
+ * theme.
+ */
 const formats: readonly (readonly [className: string, property: string, value: RegExp])[] = [
   ['text-bold', 'font-weight', /^(bold|[6-9]00)/],
   ['text-regular', 'font-weight', /^(normal|[1-4]00)$/],
@@ -95,7 +101,10 @@ class Rewriter {
   readonly #keepsLines: boolean
   readonly #ends: string[] = []
   #blockDepth = 0
-  /** The line breaks since the last content of the current line. Null at the start of a block, where they are dropped. */
+  /**
+   * The line breaks since the last content of the current line. Null at the start of a block, where they are
+   * dropped.
+   */
   #lineBreaks: number | null = null
   /** How many media elements are open, and whether the outermost has left a link. */
   #mediaDepth = 0

@@ -14,8 +14,9 @@ function mayBeTooDeep(markup: string): boolean {
 }
 
 /**
- * Returns the distinct names of the content in a description that pages can't show: element names such as `iframe`, `image
- * with an unusable URL`, and `deeply nested markup`. Most descriptions need no parsing, so imports call it for every product.
+ * Returns the distinct names of the content in a description that pages can't show: element names such as
+ * `iframe`, `image with an unusable URL`, and `deeply nested markup`. Most descriptions need no parsing, so
+ * imports call it for every product.
  */
 export function findUnsupportedMarkup(html: string): string[] {
   if (!candidateTag.test(html) && !mayBeTooDeep(html)) return []

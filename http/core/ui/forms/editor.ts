@@ -59,7 +59,10 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   /** Returns what the form of a new record starts with. */
   readonly initial?: (visit: AdminVisit) => Loaded
   readonly inputs: (input: InputTypes, edit: Edit<Stored>) => Of
-  /** Runs if all inputs are valid. @throws `precondition-failed` for a stale revision, or an error with field errors */
+  /**
+   * Runs if all inputs are valid.
+   * @throws `precondition-failed` for a stale revision, or an error with field errors
+   */
   readonly save: (values: InputValues<Of>, submit: Submit<Stored>) => Promise<Result>
   /** Returns the URL or the page that follows a save, instead of the usual redirect. */
   readonly next?: (result: Result, submit: Submit<Stored>) => string | Promise<string | View>
@@ -96,7 +99,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     this.#form = form
   }
 
-  /** Returns the routes that show and save the form. Only writers see an empty one, unless it is part of the list. */
+  /**
+   * Returns the routes that show and save the form. Only writers see an empty one, unless it is part of the
+   * list.
+   */
   routes({ read, write, limits = {} }: Access): Page[] {
     const { path, addPath, listPath } = this.#form.route
     return (addPath === undefined ? [path] : [addPath, path]).flatMap((at) => [
@@ -105,7 +111,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     ])
   }
 
-  /** Renders the stored values below `message`, by default the confirmation of a change. @throws `not-found` */
+  /**
+   * Renders the stored values below `message`, by default the confirmation of a change.
+   * @throws `not-found`
+   */
   readonly show = async (visit: AdminVisit, message?: Content): Promise<View> => {
     const { notices } = this.#form
     const noun = t(this.#form.noun)

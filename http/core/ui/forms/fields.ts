@@ -101,7 +101,9 @@ export function datalist(id: string, values: readonly string[]): Html {
   </datalist>`
 }
 
-/** Renders a field's input, select or textarea. A textarea gets a leading newline, because browsers drop one. */
+/**
+ * Renders a field's input, select or textarea. A textarea gets a leading newline, because browsers drop one.
+ */
 function control(spec: Field, value: string, attributes: Html): Html {
   const { type = 'text', rows, choices, options = choices && selectOptions(choices, value) } = spec
   if (options !== undefined)

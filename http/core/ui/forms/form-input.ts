@@ -1,8 +1,8 @@
 /** Reads the inputs of forms that edit stored data. */
 
 /**
- * Returns an input's trimmed text, or exactly the `stored` text if the input is absent or untouched. Browsers normalize the
- * line breaks of a textarea, and strip those of a single-line input.
+ * Returns an input's trimmed text, or exactly the `stored` text if the input is absent or untouched. Browsers
+ * normalize the line breaks of a textarea, and strip those of a single-line input.
  */
 export function readText(given: string | undefined, stored: string): string {
   if (given === undefined || given === stored) return stored
@@ -10,7 +10,9 @@ export function readText(given: string | undefined, stored: string): string {
   return text === before || text === before.replaceAll('\n', '') ? stored : text.trim()
 }
 
-/** Reorders items by the positions, from 1, that were typed for them. An item without a valid position stays. */
+/**
+ * Reorders items by the positions, from 1, that were typed for them. An item without a valid position stays.
+ */
 export function moveToPositions<Item>(
   items: readonly Item[],
   getPosition: (index: number) => string | undefined,
@@ -18,7 +20,8 @@ export function moveToPositions<Item>(
   const keyed = items.map((item, index) => {
     const [before, entered] = [index + 1, Number(getPosition(index))]
     const position = Number.isFinite(entered) && entered > 0 ? entered : before
-    // Shift a moved item by 0.5 in the direction of its move, so that it sorts past the item already at that position.
+    // Shift a moved item by 0.5 in the direction of its move, so that it sorts past the item already at that
+    // position.
     return { item, sortKey: position + Math.sign(position - before) / 2 }
   })
   return keyed.sort((one, other) => one.sortKey - other.sortKey).map(({ item }) => item)

@@ -51,8 +51,8 @@ export function settingsView(title: string, body: Html): View {
 }
 
 /**
- * Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. Mark the
- * texts with `msg`.
+ * Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of
+ * `others`. Mark the texts with `msg`.
  */
 export function doneNotice({ context }: AdminVisit, what: string, others: FormValues = {}): Html | '' {
   const { saved, done = saved === undefined ? '' : 'saved' } = context.req.query()

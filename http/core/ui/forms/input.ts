@@ -46,7 +46,9 @@ export class Input<Value> {
     return this.#skipIf((typed, name) => isEmpty(this, typed, name), fallback, {})
   }
 
-  /** Returns an input that is null unless it `applies`. The browser does not require it, so CSS may hide it. */
+  /**
+   * Returns an input that is null unless it `applies`. The browser does not require it, so CSS may hide it.
+   */
   onlyIf(applies: (typed: FormValues) => boolean): Input<Value | null> {
     return this.#skipIf((typed) => !applies(typed), null, { optional: '' })
   }
@@ -122,7 +124,9 @@ export function formatInputs(inputs: Inputs, values: object): FormValues {
   return Object.fromEntries(texts.flatMap((text) => Object.entries(text)))
 }
 
-/** Returns the values of a submitted form, or the errors of all its invalid inputs. `undefined` is left out. */
+/**
+ * Returns the values of a submitted form, or the errors of all its invalid inputs. `undefined` is left out.
+ */
 export function parseInputs<Of extends Inputs>(inputs: Of, typed: FormValues): InputValues<Of> | Invalid {
   const values: { [key: string]: unknown } = {}
   const errors: { [name: string]: string } = {}
@@ -141,7 +145,9 @@ export function renderInputs<Of extends Inputs>(inputs: Of, form: FormState): In
   return Object.fromEntries(fields) as InputFields<Of>
 }
 
-/** Returns the name of the control for a field error. Segments of `path` that are no input's key are skipped. */
+/**
+ * Returns the name of the control for a field error. Segments of `path` that are no input's key are skipped.
+ */
 export function findControl(inputs: Inputs, path: string): string | undefined {
   const [first] = listInputs(inputs)
     .map(({ key, name, input: { definition } }) => {

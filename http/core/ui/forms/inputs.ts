@@ -103,7 +103,10 @@ export class InputTypes {
     return control(label, options, String)
   }
 
-  /** HTML, which may be typed as Markdown, and may be empty. The `stored` text stays as it is unless it is edited. */
+  /**
+   * HTML, which may be typed as Markdown, and may be empty. The `stored` text stays as it is unless it is
+   * edited.
+   */
   richText(label: string, stored: string | undefined, options: InputOptions = {}): Input<string> {
     const parse = (text: string) => markdownToHtml(text, stored) ?? new Invalid(t(tooComplex))
     const textarea = { rows: 5, hint: t(richTextHint), isRich: true, isVerbatim: true }

@@ -14,7 +14,10 @@ export function getAmountFormat({ node, i18n }: Pick<AppContext, 'node' | 'i18n'
   return { ...node.catalog.currency(), locale: i18n.locale }
 }
 
-/** A number such as `1.299`, whose one separator groups digits in some locales and starts the decimals in others. */
+/**
+ * A number such as `1.299`, whose one separator groups digits in some locales and starts the decimals in
+ * others.
+ */
 const twoReadings = /^[-+]?[1-9]\d{0,2}([.,])\d{3}$/
 /** A sign, digits in groups of three or, as in India, of two before the last, and the decimals. */
 const grouped = /^([-+]?)([1-9]\d{0,2}([., '’])(?:\d{2,3}\3){0,5}\d{3})(?:(?!\3)[.,](\d*))?$/
@@ -25,8 +28,9 @@ function clean(typed: string): string {
 }
 
 /**
- * Converts a typed number to decimal text with a point and without grouping. The notation of any locale is read, such as
- * `49,90` or `1,299.50`, and `locale` decides only between the two readings of `1.299`. Returns other text trimmed.
+ * Converts a typed number to decimal text with a point and without grouping. The notation of any locale is
+ * read, such as `49,90` or `1,299.50`, and `locale` decides only between the two readings of `1.299`. Returns
+ * other text trimmed.
  */
 export function readDecimal(typed: string, locale: string): string {
   const text = clean(typed)
@@ -42,7 +46,10 @@ function joinDecimal(sign: string | undefined, whole: string, fraction = ''): st
   return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`
 }
 
-/** Like `readDecimal`, for a percentage with or without its sign. It has no thousands, so `8.875` is the same in any locale. */
+/**
+ * Like `readDecimal`, for a percentage with or without its sign. It has no thousands, so `8.875` is the same
+ * in any locale.
+ */
 export function readPercent(typed: string): string {
   return readDecimal(typed.replace(/%\s*$/, '').replace(',', '.'), 'en')
 }
@@ -53,8 +60,9 @@ export function formatDecimal(decimal: string, locale: string): string {
 }
 
 /**
- * Parses a typed amount of money to minor units. Returns an error message if it is invalid. An amount such as `1.299` is
- * valid only if the locale and the currency agree on its reading, because the other one is 1,000 times off.
+ * Parses a typed amount of money to minor units. Returns an error message if it is invalid. An amount such as
+ * `1.299` is valid only if the locale and the currency agree on its reading, because the other one is 1,000
+ * times off.
  */
 export function readAmount(typed: string, locale: string, digits: number): number | string {
   const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))

@@ -1,4 +1,7 @@
-/** The life cycle of a storefront form. Unlike an admin form, it runs an action and speaks the shop's language. */
+/**
+ * The life cycle of a storefront form. Unlike an admin form, it runs an action and speaks the shop's
+ * language.
+ */
 
 import { html } from 'hono/html'
 import { type ErrorCode, isSoukError } from '../../../../node/util/errors.ts'
@@ -36,7 +39,10 @@ type Definition<Request extends Visit, Of extends Inputs> = {
   ) => View | Promise<View>
 }
 
-/** Returns the handlers of a storefront form. `submit` runs it, or shows it again with what was typed and what is wrong. */
+/**
+ * Returns the handlers of a storefront form. `submit` runs it, or shows it again with what was typed and what
+ * is wrong.
+ */
 export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(form: Definition<Request, Of>) {
   const getInputs = (visit: Request): Of => form.inputs(createInputs(visit.shop), visit.shop.i18n, visit)
   const show = async (visit: Request, typed: FormValues = {}, reason?: string | Errors): Promise<View> => {
@@ -67,7 +73,9 @@ export function unchecked({ definition }: Input<string>): Input<string> {
   return new Input<string>({ ...definition, parse: (typed, name) => typed[name] ?? '' })
 }
 
-/** Renders a form that only the shop validates, because a browser's messages are not in the shop's language. */
+/**
+ * Renders a form that only the shop validates, because a browser's messages are not in the shop's language.
+ */
 export function shopperFormHtml(action: string, button: string, ...fields: Content[]): Html {
   return html`<form method="post" action="${action}" novalidate>${fields}<button>${button}</button></form>`
 }

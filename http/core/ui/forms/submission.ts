@@ -37,7 +37,10 @@ export async function readFormWithFiles(context: Context) {
   return { typed: Object.fromEntries(texts), files }
 }
 
-/** Reads a form, and passes each attached file to its input. The errors and the status are those of rejected files. */
+/**
+ * Reads a form, and passes each attached file to its input. The errors and the status are those of rejected
+ * files.
+ */
 export async function readInputs(context: Context, inputs: Inputs) {
   const { typed, files } = await readFormWithFiles(context)
   const errors: { [name: string]: string } = {}
@@ -59,7 +62,10 @@ export async function readInputs(context: Context, inputs: Inputs) {
 /** The message above a form whose errors are all at its fields. */
 export const correctFields = msg('Not saved. Correct the marked fields.')
 
-/** Assigns the field errors of a failed save to their controls. The message has the first that belongs to none. */
+/**
+ * Assigns the field errors of a failed save to their controls. The message has the first that belongs to
+ * none.
+ */
 export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Html | '' } {
   const errors: { [name: string]: string } = {}
   let reason: string | undefined
@@ -72,8 +78,8 @@ export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors
 }
 
 /**
- * Runs an action. If it fails with a SoukError, returns the page that `show` renders around the reason, with the error's
- * HTTP status.
+ * Runs an action. If it fails with a SoukError, returns the page that `show` renders around the reason, with
+ * the error's HTTP status.
  */
 export async function attempt<Result>(
   action: () => Result | Promise<Result>,

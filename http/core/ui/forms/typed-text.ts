@@ -4,7 +4,10 @@ import { normalizeUnicode } from '../../../../node/util/unicode.ts'
 
 const digit = /\p{Nd}/u
 
-/** Returns the ASCII form of a decimal digit. Unicode encodes the digits of each script in a row, from zero to nine. */
+/**
+ * Returns the ASCII form of a decimal digit. Unicode encodes the digits of each script in a row, from zero to
+ * nine.
+ */
 function toAsciiDigit(character: string): string {
   const codePoint = character.codePointAt(0) ?? 0
   let first = codePoint
@@ -13,8 +16,8 @@ function toAsciiDigit(character: string): string {
 }
 
 /**
- * Returns trimmed text with ASCII digits, hyphens and spaces in place of their variants. Removes invisible characters, such
- * as the direction marks that address books put around a telephone number.
+ * Returns trimmed text with ASCII digits, hyphens and spaces in place of their variants. Removes invisible
+ * characters, such as the direction marks that address books put around a telephone number.
  */
 export function toPlainText(typed: string): string {
   return normalizeUnicode(typed.replace(/\p{Default_Ignorable_Code_Point}/gu, ''), 'NFKC')

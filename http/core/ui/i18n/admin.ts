@@ -1,6 +1,7 @@
 /**
- * The language of the admin. As in gettext, the English text is the key, and `http/i18n/admin/` has the translations. Texts
- * are in ICU MessageFormat. One that needs two translations starts with a context, as in `sorting|Order`.
+ * The language of the admin. As in gettext, the English text is the key, and `http/i18n/admin/` has the
+ * translations. Texts are in ICU MessageFormat. One that needs two translations starts with a context, as in
+ * `sorting|Order`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
@@ -53,12 +54,18 @@ export function msg<const Text extends string>(text: Text): Text {
   return text
 }
 
-/** Returns a text in the admin's language. `text` is a literal, or comes from `msg`. Don't call it while a module loads. */
+/**
+ * Returns a text in the admin's language. `text` is a literal, or comes from `msg`. Don't call it while a
+ * module loads.
+ */
 export function t(text: string, values?: { readonly [name: string]: string | number }): string {
   return values === undefined ? translate(text) : (getFormat(text, true).format(values) as string)
 }
 
-/** Like `t`, but values may be HTML, and the text may have `<strong>`, `<code>`, and the tags that `values` has functions for. */
+/**
+ * Like `t`, but values may be HTML, and the text may have `<strong>`, `<code>`, and the tags that `values`
+ * has functions for.
+ */
 export function tHtml(
   text: string,
   values: { readonly [name: string]: string | number | Html | Tag } = {},

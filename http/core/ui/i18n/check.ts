@@ -42,7 +42,9 @@ function parseMessage(text: string): readonly Part[] {
   return new IntlMessageFormat(text, 'en', undefined, { ignoreTag: true }).getAst() as readonly Part[]
 }
 
-/** Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can. */
+/**
+ * Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can.
+ */
 export function validateMessage(name: string, text: string): Message | null {
   if (!isMessageKey(name)) return 'unknown message key'
   let uses: string[]
@@ -67,7 +69,9 @@ export function validateMessage(name: string, text: string): Message | null {
   return withValues('unknown placeholder {placeholder}: {advice}', { placeholder, advice: nested(choice) })
 }
 
-/** Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder. */
+/**
+ * Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder.
+ */
 export function listLanguageProblems(messages: { readonly [name: string]: string }): string[] {
   const listNames = (text: string) =>
     new Set(listPlaceholders(parseMessage(text)).map((use) => use.split(':')[0]))

@@ -1,4 +1,6 @@
-/** Converts between instants and the calendar of a time zone. Days are `YYYY-MM-DD`, and instants RFC 3339. */
+/**
+ * Converts between instants and the calendar of a time zone. Days are `YYYY-MM-DD`, and instants RFC 3339.
+ */
 
 import { Temporal } from '../../../../node/util/temporal.ts'
 
@@ -25,7 +27,9 @@ export function toStartOfDay(day: string, timeZone: string, daysLater = 0): stri
   return new Date(epochMilliseconds).toISOString()
 }
 
-/** Returns an instant with the local time and offset of a time zone, such as `2026-12-24T19:00:00.000+01:00`. */
+/**
+ * Returns an instant with the local time and offset of a time zone, such as `2026-12-24T19:00:00.000+01:00`.
+ */
 export function toLocalTimestamp(iso: string, timeZone: string): string {
   if (timeZone === 'UTC') return iso
   return Temporal.Instant.from(iso).toString({ timeZone, smallestUnit: 'millisecond' })

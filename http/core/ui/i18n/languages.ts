@@ -1,4 +1,7 @@
-/** The storefront's languages. Each is one file in `http/i18n/`, named by its BCP 47 tag, and is read when a shop needs it. */
+/**
+ * The storefront's languages. Each is one file in `http/i18n/`, named by its BCP 47 tag, and is read when a
+ * shop needs it.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs'
 

@@ -31,13 +31,18 @@ function overridesMost(own: Partial<Messages>, prefix: string): boolean {
 export class I18n {
   /** The shop's locale, such as `en` or `de-AT`. */
   readonly locale: string
-  /** The shop's locale, then `en`. Without `en`, `Intl` would replace an unknown locale with the host's locale. */
+  /**
+   * The shop's locale, then `en`. Without `en`, `Intl` would replace an unknown locale with the host's
+   * locale.
+   */
   readonly locales: string[]
   /** Returns the shop's own country, or null if it is unknown. */
   readonly shopCountry: () => string | null
   /** The IANA time zone of all dates. */
   readonly timeZone: string
-  /** The language of the texts of pages, e-mails and documents: `locale`, or `en` if English stands in for it. */
+  /**
+   * The language of the texts of pages, e-mails and documents: `locale`, or `en` if English stands in for it.
+   */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
   readonly #currencyDigits: () => number
   readonly #texts: Messages

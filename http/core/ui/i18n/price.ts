@@ -1,4 +1,7 @@
-/** Parses a decimal price to minor units without floating-point arithmetic. Returns an error message if it is invalid. */
+/**
+ * Parses a decimal price to minor units without floating-point arithmetic. Returns an error message if it is
+ * invalid.
+ */
 export function parsePrice(text: string, digits: number): number | string {
   const match = /^(\d{1,12})(?:\.(\d{0,12}))?$/.exec(text.trim())
   if (match === null) return `"${text.slice(0, 40)}" is not a price`
@@ -18,7 +21,9 @@ export function formatPrice(amount: number, digits: number): string {
 type Separators = { readonly decimal: '.' | ','; readonly group: string }
 const separators = new Map<string, Separators>()
 
-/** Returns the characters with which a locale starts the decimals and groups the digits of an amount of money. */
+/**
+ * Returns the characters with which a locale starts the decimals and groups the digits of an amount of money.
+ */
 export function getSeparators(locale: string): Separators {
   return separators.getOrInsertComputed(locale, () => {
     const options = { style: 'currency', currency: 'USD', numberingSystem: 'latn' } as const

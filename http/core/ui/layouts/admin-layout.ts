@@ -65,7 +65,8 @@ export function adminLayout(
   { staff = null, permission = 'system', path = '', href, q = '' }: LayoutOptions = {},
 ): Layout {
   const { node, assets } = shop
-  // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
+  // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write
+  // buttons.
   const isReader = staff !== null && isReadOnly(staff, permission)
   const next = href ?? shop.menu.find((item) => belongsTo(path, item))?.href ?? '/admin'
   const header = html`<header

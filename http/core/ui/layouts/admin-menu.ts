@@ -48,7 +48,9 @@ const entries: readonly Entry[] = [
   },
 ]
 
-/** Returns the menu items that the staff member may open, in the menu's order. Without a login, that is all. */
+/**
+ * Returns the menu items that the staff member may open, in the menu's order. Without a login, that is all.
+ */
 export function listMenuItems({ menu }: AppContext, staff: Staff | null): Menu {
   const sections = entries.flatMap((entry) => Object.keys(entry.sections))
   return sections

@@ -39,9 +39,11 @@ export type View = ViewParts & {
 }
 
 const htmxConfig = JSON.stringify({
-  // Keep htmx from injecting its loading indicator styles, because the Content Security Policy forbids inline styles.
+  // Keep htmx from injecting its loading indicator styles, because the Content Security Policy forbids inline
+  // styles.
   includeIndicatorCSS: false,
-  // Attributes that htmx keeps when it updates the page: its own marker, and `open`, so that an open menu stays open.
+  // Attributes that htmx keeps when it updates the page: its own marker, and `open`, so that an open menu
+  // stays open.
   morphIgnore: ['data-htmx-powered', 'open'],
 })
 

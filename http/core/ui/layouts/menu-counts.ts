@@ -1,4 +1,7 @@
-/** The counts in the admin's menu. A page shows the last known ones without waiting, and its script then asks for newer ones. */
+/**
+ * The counts in the admin's menu. A page shows the last known ones without waiting, and its script then asks
+ * for newer ones.
+ */
 
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { defineService, type Services } from '../../context.ts'

@@ -5,7 +5,9 @@ import type { Html, View } from './layout.ts'
 /** The meta tag that keeps a page out of search indexes. */
 export const noIndex = html`<meta name="robots" content="noindex" />`
 
-/** Renders a page's SEO and Open Graph tags. Tags that need absolute URLs are omitted without --public-url. */
+/**
+ * Renders a page's SEO and Open Graph tags. Tags that need absolute URLs are omitted without --public-url.
+ */
 export function seoHead(shop: SharedContext, view: View): Html {
   const { publicUrl, branding } = shop
   const { title, seoTitle, canonical, structuredData, isProduct = false } = view

@@ -14,13 +14,17 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
   return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
 }
 
-/** The name of the visitor's account. It is null without one, and undefined on a page that does not know its visitor. */
+/**
+ * The name of the visitor's account. It is null without one, and undefined on a page that does not know its
+ * visitor.
+ */
 type AccountName = string | null | undefined
 
 function account(shop: SharedContext, name: AccountName): Html {
   const { i18n } = shop
   if (name === null) return menuLink('/login', 'login person', i18n.t('frame.logOn'))
-  // shop.js uses the template if a cookie names an account. Without a script, one link serves both kinds of visitors.
+  // shop.js uses the template if a cookie names an account. Without a script, one link serves both kinds of
+  // visitors.
   if (name === undefined)
     return html`<noscript>${menuLink('/account', 'person', i18n.t('account.title'))}</noscript>
       ${account(shop, null)} <template id="account">${account(shop, '')}</template>`

@@ -1,4 +1,7 @@
-/** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
+/**
+ * What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't
+ * disagree.
+ */
 
 import type { EventType, ShopEvent, Audience, MailDocument } from '../../../../node/api.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
@@ -26,7 +29,10 @@ export type Block =
   | ({ readonly kind: 'button' | 'link' } & Link)
   /** `items` and `amounts` have their values on the right, and `facts` below the label. */
   | { readonly kind: 'items' | 'amounts' | 'facts'; readonly rows: readonly Row[] }
-  /** A square PNG file, `size` CSS pixels wide. It is attached under its `name`, and the plain text leaves it out. */
+  /**
+   * A square PNG file, `size` CSS pixels wide. It is attached under its `name`, and the plain text leaves it
+   * out.
+   */
   | {
       readonly kind: 'image'
       readonly name: string

@@ -1,4 +1,7 @@
-/** Renders e-mails with tables and inline styles, because many mail clients drop other layouts and stylesheets. */
+/**
+ * Renders e-mails with tables and inline styles, because many mail clients drop other layouts and
+ * stylesheets.
+ */
 
 import type { Theme } from '../../../../node/util/theme/theme.ts'
 import { escapeHtml } from '../format.ts'
@@ -143,7 +146,10 @@ function renderFooter(palette: Palette, { footer, links }: Frame, appendix: read
   return box(style, [...parts, renderAll(palette, appendix)].join('\n'))
 }
 
-/** Renders the HTML document of an e-mail in the theme's colors, with its dark mode if it has one. It loads nothing remote. */
+/**
+ * Renders the HTML document of an e-mail in the theme's colors, with its dark mode if it has one. It loads
+ * nothing remote.
+ */
 export function renderHtml(
   content: Content,
   frame: Frame,

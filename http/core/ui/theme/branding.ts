@@ -23,7 +23,9 @@ const languagesMax = 20
 /** What the storefront is rendered with: the published branding, or a draft of it. */
 export type Look = Pick<Branding, 'revision' | 'brand' | 'theme' | 'i18n'>
 
-/** The current brand, theme and messages, updated whenever the settings change. Also sets the search's locale. */
+/**
+ * The current brand, theme and messages, updated whenever the settings change. Also sets the search's locale.
+ */
 export class Branding {
   /** Returns a number that changes with any of them. A cached response that reads one depends on it. */
   readonly revision = trackValue(() => this.#revision)
@@ -89,7 +91,10 @@ export class Branding {
     return this.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone: this.i18n.timeZone })
   }
 
-  /** Returns the messages of a language. Skips the merchant's texts that only another Souk release considers valid. */
+  /**
+   * Returns the messages of a language. Skips the merchant's texts that only another Souk release considers
+   * valid.
+   */
   getI18n({ locale, texts, timeZone }: Language): I18n {
     const key = JSON.stringify([locale, texts, timeZone])
     let i18n = this.#languages.get(key)
@@ -115,7 +120,10 @@ export class Branding {
   }
 }
 
-/** Returns the country that a locale names, such as `AT` for `de-AT`. A language alone says nothing about where a shop is. */
+/**
+ * Returns the country that a locale names, such as `AT` for `de-AT`. A language alone says nothing about
+ * where a shop is.
+ */
 function getLocaleCountry(locale: string): string | null {
   const { region = '' } = new Intl.Locale(locale)
   return isCountry(region) ? region : null

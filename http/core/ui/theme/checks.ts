@@ -15,7 +15,10 @@ export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
   })
 }
 
-/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
+/**
+ * Validates a brand, including its text overrides.
+ * @throws `invalid-request`, naming the invalid field
+ */
 export function checkBrand(value: unknown): Brand {
   const brand = check(brandBody, value, 'shop')
   const errors = listTextErrors(brand.texts)
@@ -24,7 +27,10 @@ export function checkBrand(value: unknown): Brand {
   return brand
 }
 
-/** Like `checkTheme`, and also checks the text overrides. @throws `invalid-request` */
+/**
+ * Like `checkTheme`, and also checks the text overrides.
+ * @throws `invalid-request`
+ */
 export function checkChanges(theme: Theme, given: ThemeFields): ThemeFields {
   return checkTheme(theme, given, listTextErrors(given.texts))
 }

@@ -2,11 +2,15 @@
 
 type Rgb = readonly [red: number, green: number, blue: number]
 
-/** The minimum contrast ratio of text. WCAG 2.2 level AA requires 4.5; the margin allows for rounding to hex. */
+/**
+ * The minimum contrast ratio of text. WCAG 2.2 level AA requires 4.5; the margin allows for rounding to hex.
+ */
 const textContrastMin = 4.6
 /** The minimum contrast ratio of the outlines of buttons and fields. WCAG 2.2 level AA requires 3. */
 const shapeContrastMin = 3.1
-/** The minimum contrast ratio of page background to body text. It is high so that muted shades stay readable. */
+/**
+ * The minimum contrast ratio of page background to body text. It is high so that muted shades stay readable.
+ */
 const paperContrastMin = 13
 /** The minimum contrast ratio of a text color that the merchant chooses: that of WCAG 2.2 level AAA. */
 const inkContrastMin = 7
@@ -98,7 +102,10 @@ export function computePalette(given: Colors, linkContrastMin = textContrastMin)
   }
 }
 
-/** Returns the merchant's palette, and the one for dark mode. There, a dark accent gets lighter than the muted text. */
+/**
+ * Returns the merchant's palette, and the one for dark mode. There, a dark accent gets lighter than the muted
+ * text.
+ */
 export function computePalettes(colors: Colors) {
   return {
     light: computePalette(colors),

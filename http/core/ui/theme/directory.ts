@@ -16,8 +16,8 @@ import { checkChanges } from './checks.ts'
 import { parseThemeFiles, themeFilePattern } from './files.ts'
 
 /**
- * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
- * seconds, and a lost quorum for much longer.
+ * The backoff range for retrying to store the theme in the replicated settings. An election can block that
+ * write for seconds, and a lost quorum for much longer.
  */
 const retryBackoff = { minMs: 1_000, maxMs: 60_000 }
 
@@ -33,7 +33,10 @@ function listThemeFiles(directory: string): string[] {
     .sort()
 }
 
-/** Reads and validates a theme directory. @throws `invalid-request` or `too-large`, naming the file or field at fault */
+/**
+ * Reads and validates a theme directory.
+ * @throws `invalid-request` or `too-large`, naming the file or field at fault
+ */
 export function readTheme(directory: string): ThemeDirectory {
   const read = (path: string) => [path, readOrThrow(path, () => readFileSync(join(directory, path)))] as const
   const { brand, fields } = parseThemeFiles(new Map(listThemeFiles(directory).map(read)))
@@ -54,7 +57,10 @@ function readOrThrow<T>(what: string, read: () => T): T {
   }
 }
 
-/** Writes this node's theme to the replicated settings, retrying until it succeeds or a newer theme replaces it. */
+/**
+ * Writes this node's theme to the replicated settings, retrying until it succeeds or a newer theme replaces
+ * it.
+ */
 export class ThemePublisher {
   readonly #themes: NodeApi['themes']
   readonly #logger: Logger

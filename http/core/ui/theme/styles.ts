@@ -46,7 +46,9 @@ export function getColorScheme({ paper, darkMode }: Theme): 'light' | 'dark' | n
   return darkMode ? null : 'light'
 }
 
-/** Returns the rules that apply a theme. They have no specificity, so `:root` in `theme.css` overrides them. */
+/**
+ * Returns the rules that apply a theme. They have no specificity, so `:root` in `theme.css` overrides them.
+ */
 export function themeStyles(theme: Theme): string {
   const { headingFont, bodyFont } = theme
   const [radius, field, button] = radii[theme.corners]
@@ -115,7 +117,10 @@ export function linkFonts(theme: Theme): string {
   })
 }
 
-/** Lists what `theme.css` refers to and browsers won't load: files that the theme lacks, and styles or fonts of other hosts. */
+/**
+ * Lists what `theme.css` refers to and browsers won't load: files that the theme lacks, and styles or fonts
+ * of other hosts.
+ */
 export function listBrokenUrls(theme: Theme): string[] {
   const isBroken = (url: string): boolean =>
     /\.(woff2?|[ot]tf|eot)([?#]|$)|^data:(font|application)\//i.test(url)

@@ -19,7 +19,9 @@ const clusterEventsQuery = z.object({
   limit: pageQuery.shape.limit,
 })
 
-/** Converts a cluster event for streaming. Its timestamp is the id, so that a client can resume at any node. */
+/**
+ * Converts a cluster event for streaming. Its timestamp is the id, so that a client can resume at any node.
+ */
 function toServerSentEvent(event: ClusterEvent): ServerSentEvent {
   return { id: event.at, event: 'event', data: JSON.stringify(event) }
 }

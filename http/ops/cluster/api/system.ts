@@ -11,7 +11,10 @@ const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
-/** Returns the metrics collector for the software version, HTTP cache, connections, event streams and logged errors. */
+/**
+ * Returns the metrics collector for the software version, HTTP cache, connections, event streams and logged
+ * errors.
+ */
 function httpCollector(shop: AppContext): Collector {
   const { cache, connections, bodies, streams, loadShedder, logger, version, node } = shop
   return ({ gauge, counter }) => {

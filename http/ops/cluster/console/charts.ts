@@ -65,7 +65,10 @@ function formatNumber(value: number): string {
   return value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 })
 }
 
-/** Renders a chart, and highlights and labels the line with the highest current value, so that an outlier stands out. */
+/**
+ * Renders a chart, and highlights and labels the line with the highest current value, so that an outlier
+ * stands out.
+ */
 function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const drawn = lines.map((line) => ({ ...line, points: downsample(line.series) }))
   const ranked = drawn.toSorted((one, other) => (one.series.at(-1) ?? -1) - (other.series.at(-1) ?? -1))

@@ -14,7 +14,10 @@ import { chartsHtml } from './charts.ts'
 export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))
 
 const eventsMax = 50
-/** The console reports unreplicated carts only after this long, because a shorter delay is normal in a restart. */
+/**
+ * The console reports unreplicated carts only after this long, because a shorter delay is normal in a
+ * restart.
+ */
 const backlogNoticeMs = 60_000
 const downKinds = new Set(['dead', 'silent', 'stopped'])
 
@@ -91,7 +94,8 @@ function renderRoles(member: MemberStatus): Html[] {
 function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
   const problems = member.troubles.map(
     ({ kind, sentence, remedy }) =>
-      // If the member is down, show only the remedy, because the header of the member's card already says it is down.
+      // If the member is down, show only the remedy, because the header of the member's card already says it
+      // is down.
       html`<p class="error">
         ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
       </p>`,
@@ -119,7 +123,8 @@ function renderActions(member: MemberStatus): Html[] {
   const actions: [boolean, string, string][] = [
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
-    // No Undrain button for a member that stopped taking shoppers because of a health problem: it resumes automatically.
+    // No Undrain button for a member that stopped taking shoppers because of a health problem: it resumes
+    // automatically.
     [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
     [!alive && !replaceable, 'succeed', 'Replace'],
     [true, 'remove', 'Remove'],

@@ -66,7 +66,10 @@ export function usernameField(email: string): Html {
   return html`<input name="username" value="${email}" autocomplete="username" hidden />`
 }
 
-/** Redirects to `path` with the cookies of a new session, and of the merged cart's item count if it loads in time. */
+/**
+ * Redirects to `path` with the cookies of a new session, and of the merged cart's item count if it loads in
+ * time.
+ */
 export async function loggedInResponse({ shop, context }: Visit, account: AuthenticatedUser, path: string) {
   const { user, sessionsSince } = account
   const cart = await bestEffort(shop.node.carts.view(user.id))

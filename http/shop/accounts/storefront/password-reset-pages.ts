@@ -17,7 +17,10 @@ import { resetBody } from '../schemas.ts'
 import { ownEmail, newPassword, usernameField, loggedInResponse } from './components.ts'
 import { prefillIdentity } from './prefill.ts'
 
-/** Renders the "email sent" page. It is the same whether or not the account exists, to prevent account enumeration. */
+/**
+ * Renders the "email sent" page. It is the same whether or not the account exists, to prevent account
+ * enumeration.
+ */
 function emailSentView({ i18n, node }: AppContext, email: string): View {
   const values = { email: html`<strong>${email}</strong>` }
   // Without SMTP, staff or an integration may still pass the link on.
@@ -88,7 +91,8 @@ export const passwordResetPages = [
   visitors.get('/new-password', { cost: costs.remote }, (visit) => {
     const { token = '' } = visit.context.req.query()
     const claims = visit.shop.passwordLinks.verify(token)
-    // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes it.
+    // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes
+    // it.
     const isExpired = claims === null || visit.shop.node.users.isRevoked({ ...claims, id: '' })
     return isExpired ? linkExpiredView(visit) : passwordForm.show({ ...visit, claims }, { token })
   }),

@@ -14,13 +14,19 @@ export async function savedAddresses({ node }: AppContext, { claims }: Shopper):
   return (await bestEffort(node.addresses.list(claims.user))) ?? []
 }
 
-/** Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no order. */
+/**
+ * Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no
+ * order.
+ */
 export async function lastContact({ node }: AppContext, user: UserId, cart: CartView | null) {
   if (isGuest(user) && cart?.complete === true && cart.neverOrdered) return {}
   return (await bestEffort(node.orders.list({ user, limit: 1 })))?.items[0]?.contact ?? {}
 }
 
-/** Returns the name and email for a login, registration or password form: the account's, or those of a guest's last order. */
+/**
+ * Returns the name and email for a login, registration or password form: the account's, or those of a guest's
+ * last order.
+ */
 export async function prefillIdentity({ shop, shopper }: Visit): Promise<Pick<Contact, 'name' | 'email'>> {
   if (shopper === null) return {}
   const { user } = shopper.claims

@@ -32,7 +32,9 @@ export function findItem(cart: CartView, selector: LineSelector): CartItemView |
   return named.find(({ forSale }) => forSale) ?? named[0]
 }
 
-/** Returns an item's title, or a placeholder if its variant was deleted so long ago that the title is lost. */
+/**
+ * Returns an item's title, or a placeholder if its variant was deleted so long ago that the title is lost.
+ */
 export function itemTitle(i18n: I18n, item: { readonly title: string } | undefined): string {
   return item?.title || i18n.t('cart.unknownItem')
 }
@@ -65,7 +67,9 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
   return html`<p class="free-shipping">${i18n.write('cart.freeShipping', { amount })}</p>`
 }
 
-/** Renders a cart's total. In a shop with rates it is an estimate for the shop's own location, and says so. */
+/**
+ * Renders a cart's total. In a shop with rates it is an estimate for the shop's own location, and says so.
+ */
 export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
   const settings = node.quotes.settings().value
   const estimate = node.quotes.estimate(cart)
@@ -82,8 +86,8 @@ export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
 }
 
 /**
- * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages need no RPC to
- * the home server and are identical for all shoppers.
+ * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages
+ * need no RPC to the home server and are identical for all shoppers.
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
   const count = cart.items.reduce((sum, { quantity }) => sum + quantity, 0)

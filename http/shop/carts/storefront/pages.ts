@@ -63,7 +63,9 @@ const changeForm = addForm.safeExtend({
   /** Set by the plus and minus buttons, which work without JavaScript. */
   step: z.enum(['1', '-1']).transform(Number).optional(),
   remove: z.literal('true').optional(),
-  /** The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal. */
+  /**
+   * The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal.
+   */
   title: z.string().max(1_100).default(''),
   was: z.string().max(9).default(''),
 })
@@ -124,7 +126,10 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
   )
 }
 
-/** Renders an item. `shown` has the prices of the product's page. The line's sum is as entered, so that the totals add up. */
+/**
+ * Renders an item. `shown` has the prices of the product's page. The line's sum is as entered, so that the
+ * totals add up.
+ */
 function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, currency: string): Html {
   const { i18n } = shop
   const prices = { price: i18n.money(shown.unitPrice, currency), net: i18n.money(item.unitPrice, currency) }
@@ -228,7 +233,9 @@ type CartFormResult = { readonly cart: CartView; readonly response: View | Respo
 /** Responds to a script with an error, instead of the whole cart. */
 type ErrorFragment = (shop: AppContext, text: string) => Promise<Response>
 
-/** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
+/**
+ * Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session.
+ */
 function cartForm<Form extends z.ZodType>(
   path: string,
   schema: Form,
@@ -280,7 +287,10 @@ function requireQuantity(typed: number | null, min: number): number {
   return typed
 }
 
-/** Returns the line that a form names. @throws `invalid-request` */
+/**
+ * Returns the line that a form names.
+ * @throws `invalid-request`
+ */
 function readLine(form: z.output<typeof addForm>) {
   const { data, success } = newMetadataField.safeParse(form.metadata)
   if (!success) throw new SoukError('invalid-request', 'metadata: not valid', { field: 'metadata' })
@@ -291,8 +301,9 @@ function readLine(form: z.output<typeof addForm>) {
 const additionCookie = 'souk_addition'
 
 /**
- * Returns the idempotency key of an addition whose form has none, because the product page is the same for everybody. The key
- * changes only when the browser receives the cart page, which confirms the addition. So a retry or a double click repeats it.
+ * Returns the idempotency key of an addition whose form has none, because the product page is the same for
+ * everybody. The key changes only when the browser receives the cart page, which confirms the addition. So a
+ * retry or a double click repeats it.
  */
 function deriveAdditionKey(context: Context, shopper: Shopper, change: CartChange): string {
   return deriveIdempotencyKey(shopper.claims.id, JSON.stringify([getCookie(context, additionCookie), change]))
@@ -332,7 +343,8 @@ function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<
 async function change({ shop, context, shopper, form }: CartFormRequest<z.output<typeof changeForm>>) {
   const { key, quantity: typed, step = 0, remove } = form
   const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
-  // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
+  // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like
+  // retries.
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
   const selector = readLine(form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))

@@ -139,7 +139,10 @@ function followsOptions({ field, after }: FieldChange, fields: readonly FieldCha
   return options !== undefined && formatOptions(options.after ?? '') === after
 }
 
-/** Returns the label, old value and new value of each changed field. The mark of a truncated list has only a label. */
+/**
+ * Returns the label, old value and new value of each changed field. The mark of a truncated list has only a
+ * label.
+ */
 export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [string, string, string][] {
   return fields
     .filter((change) => !followsOptions(change, fields))

@@ -43,7 +43,10 @@ async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntr
   )
 }
 
-/** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
+/**
+ * Renders the button that restores the product to this entry's version. `current` is null for a deleted
+ * product.
+ */
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
   if (version === current) return html`<small>${t('Current version')}</small>`
@@ -61,8 +64,8 @@ function historySection(content: Html): Html {
 }
 
 /**
- * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice instead of
- * failing the page.
+ * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice
+ * instead of failing the page.
  */
 export async function productHistory(shop: AppContext, handle: Handle, current: number | null) {
   try {

@@ -8,7 +8,9 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 
 const daySchema = z.iso.date().startsWith('2')
 
-/** Returns when a sale ends that lasts through `lastDay` in the shop's time zone. An empty day means never. */
+/**
+ * Returns when a sale ends that lasts through `lastDay` in the shop's time zone. An empty day means never.
+ */
 export function readSaleEnd(
   { i18n, node }: AppContext,
   lastDay: string,

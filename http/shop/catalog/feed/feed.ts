@@ -62,7 +62,10 @@ async function* streamFeed(shop: AppContext, base: string): AsyncGenerator<Uint8
   }
 }
 
-/** Compresses on the thread pool. `pipeline` passes an error of either side on to the other, so its callback has nothing to do. */
+/**
+ * Compresses on the thread pool. `pipeline` passes an error of either side on to the other, so its callback
+ * has nothing to do.
+ */
 async function* gzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* pipeline(Readable.from(chunks, { highWaterMark: 1 }), createGzip({ level: 3 }), () => {})
 }
@@ -79,7 +82,9 @@ function respond(shop: AppContext, context: Context): Response {
   })
 }
 
-/** The product feed. It is rendered after its handler has returned, so downloads are counted instead of timed. */
+/**
+ * The product feed. It is rendered after its handler has returned, so downloads are counted instead of timed.
+ */
 export const productFeed = publicFile(
   feedPath,
   { cost: { budget: 'files', ms: 1, counts: 'feeds' }, cacheControl: 'public, max-age=300' },

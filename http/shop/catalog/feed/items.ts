@@ -1,4 +1,7 @@
-/** A product as items of Google's product data specification: https://support.google.com/merchants/answer/7052112 */
+/**
+ * A product as items of Google's product data specification:
+ * https://support.google.com/merchants/answer/7052112
+ */
 
 import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
@@ -29,7 +32,10 @@ const lengthsMax: { readonly [attribute: string]: number } = {
 }
 const additionalImagesMax = 10
 
-/** Escapes text, and removes the characters that XML 1.0 forbids. One of them would make the whole feed unreadable. */
+/**
+ * Escapes text, and removes the characters that XML 1.0 forbids. One of them would make the whole feed
+ * unreadable.
+ */
 export function escapeXml(text: string): string {
   return escapeHtml(text.replace(/\p{Cc}/gu, ' ').replace(/[\p{Cs}\ufffe\uffff]/gu, ''))
 }
@@ -89,7 +95,10 @@ function renderOffer({ node }: AppContext, variant: Variant): string {
   ].join('')
 }
 
-/** Google fetches the feed daily, so it needs to know when a sale ends. The sale has begun by the product's last change. */
+/**
+ * Google fetches the feed daily, so it needs to know when a sale ends. The sale has begun by the product's
+ * last change.
+ */
 function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
   if (variant.saleEndsAt === null || findFormerPrice(variant) === null) return ''
   const times = [updatedAt, variant.saleEndsAt].map((time) => `${time.slice(0, 16)}Z`)

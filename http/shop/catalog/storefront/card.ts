@@ -35,7 +35,10 @@ function colors(i18n: I18n, { options, variants }: Product): Html | '' {
   >`
 }
 
-/** Returns the URL of the photo that catalog.js shows under the pointer: the next one, unless it is that of another variant. */
+/**
+ * Returns the URL of the photo that catalog.js shows under the pointer: the next one, unless it is that of
+ * another variant.
+ */
 function findSecondPhoto({ images, variants }: Product, shown: string | null): string | null {
   const next = images[images.findIndex(({ src }) => src === shown) + 1]?.src
   const isOther = shown !== images[0]?.src && variants.some(({ image }) => image === next)

@@ -99,7 +99,10 @@ function findPartColors(part: string): string[] {
   return words.some((word) => darkWords.test(word)) ? colors.map((hex) => mix(hex, 0, 0.4)) : colors
 }
 
-/** Returns the one or two colors that a name such as `Navy Blue` or `Black/White` stands for. None if a part is unknown. */
+/**
+ * Returns the one or two colors that a name such as `Navy Blue` or `Black/White` stands for. None if a part
+ * is unknown.
+ */
 export function findColors(name: string): string[] {
   const parts = fold(normalize(name)).split(separators).map(findPartColors)
   return parts.some((colors) => colors.length === 0) ? [] : [...new Set(parts.flat())].slice(0, 2)
@@ -112,7 +115,10 @@ export function isColorOption(name: string): boolean {
 
 const swatches = new LruMap<string, Html | ''>(1_000)
 
-/** Renders a color, or nothing for an unknown name. Show the name too. It is an SVG, because the CSP forbids inline styles. */
+/**
+ * Renders a color, or nothing for an unknown name. Show the name too. It is an SVG, because the CSP forbids
+ * inline styles.
+ */
 export function swatch(name: string): Html | '' {
   const known = swatches.get(name)
   if (known !== undefined) return known

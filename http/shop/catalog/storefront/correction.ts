@@ -1,7 +1,10 @@
 import type { SearchFallback } from '../../../../node/shop/search/product-query.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 
-/** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
+/**
+ * Returns a notice that the search results are partial or for a corrected query, and otherwise an empty
+ * string.
+ */
 export function describeCorrection(i18n: I18n, q: string, nearest: SearchFallback | null): string {
   if (nearest === null) return ''
   if (nearest.fits === 'partial') return i18n.t('catalog.partial')

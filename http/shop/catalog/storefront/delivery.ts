@@ -16,8 +16,8 @@ import { findBackorderDate } from '../backorders.ts'
 import { addTax, findAddedRate } from '../shown-prices.ts'
 
 /**
- * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country. Rates for a part of
- * the country don't count. `variant` has its price as entered.
+ * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country.
+ * Rates for a part of the country don't count. `variant` has its price as entered.
  */
 function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBackordered: boolean): string[] {
   const { country, shippingRates } = node.quotes.settings().value

@@ -56,7 +56,8 @@ export function parseFilterParams(query: FormValues, currency: Currency): { [nam
 /** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
 function parseMinorUnits(name: string, text: string, { digits }: Currency): string {
   const plain = toPlainText(text).replace(/[\s'’\p{Sc}]/gu, '')
-  // A separator before three digits groups thousands, unless it is the last one and the currency has three decimals.
+  // A separator before three digits groups thousands, unless it is the last one and the currency has three
+  // decimals.
   const whole = plain.replace(digits === 3 ? /[.,](?=\d{3}[.,])/g : /[.,](?=\d{3}(?!\d))/g, '')
   const amount = parsePrice(whole.replace(',', '.'), digits)
   if (typeof amount === 'number') return String(amount)
@@ -79,7 +80,10 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
   </a>`
 }
 
-/** Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is open. */
+/**
+ * Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is
+ * open.
+ */
 export function facetMenu(id: string, title: string, content: Html, chosenCount = 0): Html {
   return html`<details class="facet" name="facet" id="facet-${id}">
     <summary><span>${title}</span>${chosenCount === 0 ? '' : html`<small>${chosenCount}</small>`}</summary>

@@ -1,4 +1,7 @@
-/** The photos of a product page: a row that scrolls and snaps, its thumbnails, and the zoom dialog of gallery.js. */
+/**
+ * The photos of a product page: a row that scrolls and snaps, its thumbnails, and the zoom dialog of
+ * gallery.js.
+ */
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
@@ -16,8 +19,8 @@ type Photo = Product['images'][number]
 const toWords = (text: string): string[] => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? []
 
 /**
- * Returns a function that finds the photo of a variant: its own image, or else the product's first image whose alt text
- * mentions the most of its option values.
+ * Returns a function that finds the photo of a variant: its own image, or else the product's first image
+ * whose alt text mentions the most of its option values.
  */
 export function createPhotoFinder({ images }: Product): (variant: Variant) => Photo | undefined {
   const altWords = images.map(({ alt }) => new Set(toWords(alt)))
@@ -38,8 +41,8 @@ export function listPhotos(product: Product, variant: Variant): Photo[] {
 }
 
 /**
- * Returns the shape of the frame in which every photo is shown whole. It is the same for all variants, and is known before
- * a photo loads, so nothing on the page moves.
+ * Returns the shape of the frame in which every photo is shown whole. It is the same for all variants, and is
+ * known before a photo loads, so nothing on the page moves.
  */
 function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'square' | 'portrait' {
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
@@ -49,7 +52,10 @@ function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'squ
   return ratios.every((ratio) => ratio > 1.15) ? 'portrait' : 'square'
 }
 
-/** Renders the gallery. Without JavaScript, a thumbnail scrolls to its photo, and a photo links to its largest size. */
+/**
+ * Renders the gallery. Without JavaScript, a thumbnail scrolls to its photo, and a photo links to its largest
+ * size.
+ */
 export function gallery(i18n: I18n, product: Product, photos: readonly Photo[]): Html {
   const nameAt = (index: number): string =>
     i18n.t('product.photo', { number: index + 1, count: photos.length })

@@ -1,4 +1,7 @@
-/** The storefront's filters by option and availability. They are checkboxes, so crawlers find no links to their combinations. */
+/**
+ * The storefront's filters by option and availability. They are checkboxes, so crawlers find no links to
+ * their combinations.
+ */
 
 import { html } from 'hono/html'
 import { toOptionKey, toValueKey } from '../../../../node/shop/search/option-keys.ts'
@@ -10,7 +13,10 @@ import { formatOptionFilter } from '../schemas.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 
-/** A list of many kinds of products offers only its most used options. A narrower list has room for the others. */
+/**
+ * A list of many kinds of products offers only its most used options. A narrower list has room for the
+ * others.
+ */
 const menusMax = 6
 
 /** The filters that are selected. */
@@ -52,7 +58,10 @@ function optionMenu(
   return facetMenu(Buffer.from(key).toString('hex'), name, html`${boxes}${apply}`, chosen.size)
 }
 
-/** Renders the form with a menu for each option, and the switch for availability. `attributes` let htmx submit it. */
+/**
+ * Renders the form with a menu for each option, and the switch for availability. `attributes` let htmx submit
+ * it.
+ */
 export function optionFilters(
   panel: FacetPanel,
   facets: VariantFacets,

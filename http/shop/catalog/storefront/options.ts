@@ -42,8 +42,9 @@ function hasUniqueOptions({ options, variants }: Product): boolean {
 }
 
 /**
- * Selects a variant by filtering on one option after another. An option value counts as available if some variant combines
- * it with the values chosen for the earlier options, and as sold out if all of those variants are.
+ * Selects a variant by filtering on one option after another. An option value counts as available if some
+ * variant combines it with the values chosen for the earlier options, and as sold out if all of those
+ * variants are.
  */
 function choose(
   { options, variants }: Product,
@@ -84,8 +85,8 @@ export function findDefaultVariant({ variants }: Product, isSoldOut: IsSoldOut):
 }
 
 /**
- * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over `sku`.
- * Without any, it selects the first variant that is not sold out.
+ * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over
+ * `sku`. Without any, it selects the first variant that is not sold out.
  */
 export function selectVariant(
   product: Product,

@@ -70,8 +70,8 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
 }
 
 /**
- * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button restores the
- * scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
+ * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button
+ * restores the scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
  */
 function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, query: ProductQuery): Html | '' {
   const { next, total, items } = shown
@@ -124,7 +124,10 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   </div>`
 }
 
-/** Returns the validated query of a list, and its filters for use in links. @throws `invalid-request` */
+/**
+ * Returns the validated query of a list, and its filters for use in links.
+ * @throws `invalid-request`
+ */
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const option = [...new Set(queries?.['option'])].filter(Boolean)
   const options = option.length > 0 && { option }
@@ -136,7 +139,10 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   return { query, filter }
 }
 
-/** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path may name `tagHandles`. */
+/**
+ * Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path
+ * may name `tagHandles`.
+ */
 export function productList(visit: SharedVisit, collection: Collection | null, tagHandles: string[] = []) {
   const { shop } = visit
   const { i18n, node } = shop

@@ -1,4 +1,6 @@
-/** What stands beside a price: its unit price, and whether tax and shipping come on top (Directive 98/6/EC). */
+/**
+ * What stands beside a price: its unit price, and whether tax and shipping come on top (Directive 98/6/EC).
+ */
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
@@ -101,7 +103,10 @@ export function productNotes(shop: SharedContext, variant: Variant): Html | '' {
   </p>`
 }
 
-/** Renders the notes below a product's lowest price in a list. They have no link, because the whole entry is one. */
+/**
+ * Renders the notes below a product's lowest price in a list. They have no link, because the whole entry is
+ * one.
+ */
 export function listNotes(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
   const { price, unitPriceMeasurement, taxable, requiresShipping } = findCheapestVariant(product)
@@ -119,7 +124,9 @@ export function listShippingLink(shop: SharedContext): Html | '' {
   return link === null ? '' : html`<p class="price-note">${link}</p>`
 }
 
-/** Renders the note below the totals of a seller who charges no tax. Other sellers' totals have a row for it. */
+/**
+ * Renders the note below the totals of a seller who charges no tax. Other sellers' totals have a row for it.
+ */
 export function noTaxNote(shop: SharedContext): Html | '' {
   if (getTerms(shop)?.tax !== 'noTax') return ''
   return html`<small class="price-note">${shop.i18n.t('product.noTax')}</small>`

@@ -103,9 +103,9 @@ function variantChoice(
 }
 
 /**
- * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
- * button does, and the server resolves the variant on submit. The form has no idempotency key, because all visitors get the same
- * page: `cart.js` adds one, or else the server derives it from a cookie.
+ * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once.
+ * Without it, a button does, and the server resolves the variant on submit. The form has no idempotency key,
+ * because all visitors get the same page: `cart.js` adds one, or else the server derives it from a cookie.
  */
 function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection, quantity = '1'): Html {
   const { i18n, node } = shop
@@ -167,7 +167,9 @@ function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
   return html`<a href="/products${toQueryString({ [name]: value })}" ${rel}>${value}</a>`
 }
 
-/** Renders the way back to the category. catalog.js shows instead the collection that the shopper came from. */
+/**
+ * Renders the way back to the category. catalog.js shows instead the collection that the shopper came from.
+ */
 function breadcrumbs(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
@@ -246,8 +248,8 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
 }
 
 /**
- * Resolves the options of an add-to-cart form to a variant. If none matches or it is sold out, returns instead the URL of the
- * product page, which says so.
+ * Resolves the options of an add-to-cart form to a variant. If none matches or it is sold out, returns
+ * instead the URL of the product page, which says so.
  * @throws `not-found`
  */
 export function resolveVariant(

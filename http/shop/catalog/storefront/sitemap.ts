@@ -11,7 +11,9 @@ import { productPath } from '../paths.ts'
 import { productsQuery } from '../schemas.ts'
 import { sitemapPaths } from '../slots.ts'
 
-/** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
+/**
+ * The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds.
+ */
 const urlsPerPage = 10_000
 
 /** Private pages and fragments that crawlers should skip. */
@@ -63,7 +65,10 @@ function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string
   return `${declaration}\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
 }
 
-/** Renders one page of the sitemap's product URLs. Page 1 also lists the home page, collections, categories and content pages. */
+/**
+ * Renders one page of the sitemap's product URLs. Page 1 also lists the home page, collections, categories
+ * and content pages.
+ */
 function sitemapPage(shop: AppContext, base: string, page: number): string {
   const { search } = shop.node
   const first = (page - 1) * urlsPerPage

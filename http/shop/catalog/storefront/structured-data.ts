@@ -1,6 +1,6 @@
 /**
- * The schema.org data of the storefront's pages. That of a product is as Google reads it for merchant listings:
- * https://developers.google.com/search/docs/appearance/structured-data/product-variants
+ * The schema.org data of the storefront's pages. That of a product is as Google reads it for merchant
+ * listings: https://developers.google.com/search/docs/appearance/structured-data/product-variants
  */
 
 import { hash } from 'node:crypto'
@@ -21,7 +21,10 @@ import { findBackorderDate } from '../backorders.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
 
-/** How many variants are described besides the chosen one. The others have only their URL, whose page describes them. */
+/**
+ * How many variants are described besides the chosen one. The others have only their URL, whose page
+ * describes them.
+ */
 const describedVariantsMax = 100
 /** Google's limit for a product's description. */
 const descriptionLengthMax = 5_000
@@ -44,7 +47,10 @@ export function mapOptions({ options }: Product): ReadonlyMap<string, string> {
   )
 }
 
-/** GS1's prefixes for use within a store or company, and for coupons, in a GTIN-13. Google rejects an item with one. */
+/**
+ * GS1's prefixes for use within a store or company, and for coupons, in a GTIN-13. Google rejects an item
+ * with one.
+ */
 const restrictedPrefix = /^(?:0[245]|2|9[89])/
 
 /** Appends GS1's check digit. */
@@ -63,8 +69,8 @@ function isIsbn10(code: string): boolean {
 }
 
 /**
- * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10, and restores the zero
- * that a spreadsheet program drops from a UPC.
+ * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10, and
+ * restores the zero that a spreadsheet program drops from a UPC.
  */
 export function toGtin(barcode: string | null): string | undefined {
   const code = barcode?.replace(/^ISBN(?:-1[03](?=[: ]))?:?|[\s\p{Pd}]/giu, '') ?? ''
@@ -75,7 +81,10 @@ export function toGtin(barcode: string | null): string | undefined {
   return restrictedPrefix.test(digits.padStart(14, '0').slice(1)) ? undefined : digits
 }
 
-/** Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII. Any other id is replaced by its hash. */
+/**
+ * Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII.
+ * Any other id is replaced by its hash.
+ */
 export function toFeedId(id: string): string {
   return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
 }
@@ -241,7 +250,10 @@ export function toCollectionData(
   return [page, describeBreadcrumbs(shop, [{ name: title, path }])]
 }
 
-/** Returns the `WebSite` and the `OnlineStore` of the home page, which give search engines the shop's name and logo. */
+/**
+ * Returns the `WebSite` and the `OnlineStore` of the home page, which give search engines the shop's name and
+ * logo.
+ */
 export function toShopData(shop: SharedContext): object[] {
   const { name, description, logo } = shop.branding.brand
   const url = toAbsolute(shop, '/')

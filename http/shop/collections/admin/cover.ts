@@ -24,7 +24,10 @@ function fileField(form: FormState): Html {
   ${field(form, { name: 'image', label, hint, type: 'file', isOptional: true, marker: '', attributes })}`
 }
 
-/** Returns the input of an image. An attached file is stored at once, so that it survives an error in the form. */
+/**
+ * Returns the input of an image. An attached file is stored at once, so that it survives an error in the
+ * form.
+ */
 export function coverInput(input: InputTypes, shop: AppContext): Input<Cover | null> {
   const src = new Input<string>({
     name: 'image',

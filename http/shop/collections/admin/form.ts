@@ -127,7 +127,10 @@ function listTypes(): Choice[] {
   ]
 }
 
-/** The admin pages that add, edit and delete a collection. A new one takes the filters of the product list from the query. */
+/**
+ * The admin pages that add, edit and delete a collection. A new one takes the filters of the product list
+ * from the query.
+ */
 export const collectionFormPages = editPages({
   route: {
     path: `${listPath}/:handle`,

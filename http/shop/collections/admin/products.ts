@@ -1,4 +1,7 @@
-/** The products of a collection. Chosen products are added, moved and removed here, and those of a filter are listed. */
+/**
+ * The products of a collection. Chosen products are added, moved and removed here, and those of a filter are
+ * listed.
+ */
 
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
@@ -42,7 +45,9 @@ const pageLength = 50
 /** How many products the search for more shows at a time. */
 const foundPageLength = 20
 
-/** What the page shows: the search, the cursor of its results, and the page of the chosen products, from 1. */
+/**
+ * What the page shows: the search, the cursor of its results, and the page of the chosen products, from 1.
+ */
 type Place = ReturnType<typeof readPlace>
 
 function readPlace({ context }: AdminVisit) {
@@ -171,7 +176,9 @@ function productsView(visit: AdminVisit, message: Html | '', typed: FormValues =
   )
 }
 
-/** Applies a form to the chosen products. It names each change by handle, so it keeps the changes of others. */
+/**
+ * Applies a form to the chosen products. It names each change by handle, so it keeps the changes of others.
+ */
 function applyForm(products: readonly string[], typed: FormValues): string[] {
   const kept = [...new Set([...products, ...selectedIds(typed)])].filter(
     (handle) => !(`remove.${handle}` in typed),

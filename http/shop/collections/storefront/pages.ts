@@ -30,10 +30,15 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
   return { collection, src: image?.src }
 }
 
-/** The tiles that were loaded last. The catalog's own cache can't hold the lists of a page of large collections. */
+/**
+ * The tiles that were loaded last. The catalog's own cache can't hold the lists of a page of large
+ * collections.
+ */
 const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
 
-/** It has no version, so every request for a cached page passes `prepareTiles`, and then compares the images. */
+/**
+ * It has no version, so every request for a cached page passes `prepareTiles`, and then compares the images.
+ */
 const readTileImage = trackReads({
   version: () => null,
   read: (collection: Collection) => knownTiles.get(collection)?.src,
@@ -48,14 +53,20 @@ function loadTile({ catalog, search }: SharedContext['node'], collection: Collec
   knownTiles.set(collection, { ...tile, generation: catalog.generation() })
 }
 
-/** Returns the tile that was loaded last. During an import, it may be older than the catalog, but not than the request. */
+/**
+ * Returns the tile that was loaded last. During an import, it may be older than the catalog, but not than the
+ * request.
+ */
 function getTile(node: SharedContext['node'], collection: Collection): Tile {
   if (collection.image !== null) return { collection, src: collection.image.src }
   if (!knownTiles.has(collection)) loadTile(node, collection)
   return { collection, src: readTileImage(collection) }
 }
 
-/** Returns the collections on a page of the list of all. @throws `not-found` */
+/**
+ * Returns the collections on a page of the list of all.
+ * @throws `not-found`
+ */
 function listCollections({ shop, query }: SharedVisit) {
   const { published } = shop.node.collections
   const page = Number(query['page'] ?? 1)
@@ -67,7 +78,10 @@ function listCollections({ shop, query }: SharedVisit) {
   return { page, shown, hasMore: page * listLimitDefault < published.length }
 }
 
-/** Loads the tiles that are out of date. Finding a first product scans the catalog, so each scan has its own turn. */
+/**
+ * Loads the tiles that are out of date. Finding a first product scans the catalog, so each scan has its own
+ * turn.
+ */
 async function loadTiles(node: SharedContext['node'], collections: readonly Collection[]): Promise<void> {
   for (const collection of collections) {
     if (isTileCurrent(node, collection)) continue
@@ -95,7 +109,10 @@ export function collectionTiles(tiles: readonly Tile[]): Html {
 /** The most tags in a path. Each costs a scan of the catalog. */
 const pathTagsMax = 5
 
-/** Parses the tags of a path such as `/collections/sale/red+light-blue`. @throws `not-found` if they are too many */
+/**
+ * Parses the tags of a path such as `/collections/sale/red+light-blue`.
+ * @throws `not-found` if they are too many
+ */
 function parsePathTags(segment = ''): string[] {
   const tags = segment.split('+').filter(Boolean)
   if (tags.length > pathTagsMax || segment.length > pathTagsMax * lengthsMax.name)

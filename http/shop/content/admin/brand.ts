@@ -76,7 +76,10 @@ const logoTexts = {
   },
 }
 
-/** Returns a logo's input, with how the header looks in that mode. Only a logo that was uploaded here can be removed. */
+/**
+ * Returns a logo's input, with how the header looks in that mode. Only a logo that was uploaded here can be
+ * removed.
+ */
 function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const texts = logoTexts[name]
   const { removal } = texts
@@ -167,7 +170,10 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
   }
 }
 
-/** Converts the form to brand overrides. Values equal to the theme's are omitted, so that they follow the theme. */
+/**
+ * Converts the form to brand overrides. Values equal to the theme's are omitted, so that they follow the
+ * theme.
+ */
 function toOverrides(shop: AppContext, values: object): Brand {
   const { footer = { text: '', links: [] }, ...inherited } = inheritedBrand(shop)
   const base: { readonly [key: string]: unknown } = { ...inherited, footer, texts: {} }

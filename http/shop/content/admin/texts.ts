@@ -1,4 +1,6 @@
-/** The admin page that overrides the storefront's texts: one group at a time, or those that a search finds. */
+/**
+ * The admin page that overrides the storefront's texts: one group at a time, or those that a search finds.
+ */
 
 import { html } from 'hono/html'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'

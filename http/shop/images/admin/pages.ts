@@ -30,7 +30,8 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
 }
 
 /**
- * Reads the product form and uploads its attached images. With a `remark`, the form is shown again instead of being saved.
+ * Reads the product form and uploads its attached images. With a `remark`, the form is shown again instead of
+ * being saved.
  * @throws `unsupported-type`, `too-large`, `invalid-request`
  */
 export async function readProductForm({ shop, context }: AdminVisit) {

@@ -1,4 +1,7 @@
-/** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
+/**
+ * The image section of the product form. A script adds drag-and-drop and reordering; the rest works without
+ * it.
+ */
 
 import { html } from 'hono/html'
 import { disclosure, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -111,12 +114,15 @@ export function imageSection(images: readonly Image[], error = ''): Html {
 export type Image = { readonly src: string; readonly alt: string }
 
 /**
- * The most image inputs read from the form. It exceeds a product's image limit, so that validation reports excess images
- * instead of dropping them silently.
+ * The most image inputs read from the form. It exceeds a product's image limit, so that validation reports
+ * excess images instead of dropping them silently.
  */
 const imageInputsMax = 300
 
-/** Returns the form's images in their new order, and the URLs that it removes. Untouched images stay as in `stored`. */
+/**
+ * Returns the form's images in their new order, and the URLs that it removes. Untouched images stay as in
+ * `stored`.
+ */
 export function readImages(form: FormValues, stored: readonly Image[]) {
   const rows = Array.from({ length: imageInputsMax }, (_, index) => {
     const read = (name: keyof Image): string =>

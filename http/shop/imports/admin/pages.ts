@@ -157,7 +157,10 @@ function describeProgress({ kind, read, products, done }: ImportJob): string {
   return t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })
 }
 
-/** Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads it. */
+/**
+ * Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads
+ * it.
+ */
 function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View {
   const { id, state, products, done, answer, problem, endedAt } = job
   const title = t(headlines[state][job.dryRun ? 1 : 0])

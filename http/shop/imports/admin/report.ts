@@ -62,7 +62,10 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
   ${count === 0 ? '' : html`<small>${total}: ${names}${rest}</small>`}`
 }
 
-/** Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its products may not exist. */
+/**
+ * Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its
+ * products may not exist.
+ */
 export function warningTable({ warnings = [] }: Pick<ImportReport, 'warnings'>, namesLines: boolean): Html[] {
   return titledTable(
     t('Warnings'),

@@ -17,7 +17,10 @@ const fields = Object.keys(shopifyTitles) as ShopifyField[]
 /** The position of the option columns. */
 const optionsAt = fields.indexOf('sku')
 
-/** Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read UTF-8. */
+/**
+ * Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read
+ * UTF-8.
+ */
 export function formatCsvHeader(optionColumns: number): string {
   const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
   const titles = fields.map((field): string => shopifyTitles[field][0])
@@ -64,7 +67,10 @@ function formatVariant(variant: Variant, digits: number): Cells {
   }
 }
 
-/** Writes a variant that is not tracked as Shopify does. Unknown stock gets empty cells, which an import leaves alone. */
+/**
+ * Writes a variant that is not tracked as Shopify does. Unknown stock gets empty cells, which an import
+ * leaves alone.
+ */
 function formatStock(level: StockLevel | null | undefined): Cells {
   if (level === undefined) return {}
   return {
@@ -74,7 +80,10 @@ function formatStock(level: StockLevel | null | undefined): Cells {
   }
 }
 
-/** Returns the option cells of one row. As in Shopify's format, only a product's first row has the option names. */
+/**
+ * Returns the option cells of one row. As in Shopify's format, only a product's first row has the option
+ * names.
+ */
 function formatOptions({ options, variants }: Product, row: number, columns: number): string[] {
   const variant = variants[row]
   return Array.from({ length: columns }, (_, index) => {
@@ -111,6 +120,7 @@ export function formatCsvProduct(
       .map((field) => cells[field] ?? '')
       .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
   })
-  // An unquoted carriage return would end the record, and in some locales a semicolon or tab would start a cell.
+  // An unquoted carriage return would end the record, and in some locales a semicolon or tab would start a
+  // cell.
   return stringify(lines, { quoted_match: /[\r\n;\t]/ })
 }

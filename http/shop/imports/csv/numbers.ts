@@ -24,7 +24,10 @@ const plainNumber = /^(\d+)(?:\.(\d\d?))?$/
 const signedNumber = /^((?:[^\d.,]*\p{L}\.)?[^\d.,]*)([.,]?\d(?:[\d.,'’ ]*\d)?)(?:[.,][-–—]{0,2})?(\D*)$/u
 /** Digits in groups of three, or of two and three as in India. */
 const groupedDigits = /^(?:\d*|[1-9]\d{0,2}([.,'’ ])(?:\d{2,3}\1)*\d{3})$/
-/** The digits below the minor unit of a price that a program computed in binary, such as 12.340000000000002 or 19.989999771. */
+/**
+ * The digits below the minor unit of a price that a program computed in binary, such as 12.340000000000002 or
+ * 19.989999771.
+ */
 const floatingPointNoise = /^(?:0000|9999)\d\d/
 /** The Japanese and Korean code pages write their currency's sign with the byte of the backslash. */
 const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|\\|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
@@ -53,7 +56,10 @@ function parseNumeral(cell: string): Numeral | null {
   return { sign, whole: whole.replace(/\D/g, '') || '0', fraction, mark, isAmbiguous }
 }
 
-/** The number notation of one file. Its prices that can be read in only one way decide how the others are read. */
+/**
+ * The number notation of one file. Its prices that can be read in only one way decide how the others are
+ * read.
+ */
 export class NumberReader {
   readonly currency: Currency
   /** The decimal mark of the locales that use the file's delimiter. */
@@ -81,7 +87,10 @@ export class NumberReader {
     return (mark === this.#usualMark) === digits >= 3 ? this.#usualMark : null
   }
 
-  /** Returns a price, or why the cell is not one. If `rounds` is set, it accepts more decimal places than the currency has. */
+  /**
+   * Returns a price, or why the cell is not one. If `rounds` is set, it accepts more decimal places than the
+   * currency has.
+   */
   readPrice(cell: string, warn: Warn, rounds = false): Money | Message {
     const { code, digits } = this.currency
     const numeral = parseNumeral(cell)

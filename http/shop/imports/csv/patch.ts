@@ -1,4 +1,7 @@
-/** Turns a product from a file into the patch that changes the catalog's product, and nothing that the file leaves out. */
+/**
+ * Turns a product from a file into the patch that changes the catalog's product, and nothing that the file
+ * leaves out.
+ */
 
 import { deriveOptions } from '../../../../node/shop/catalog/merge.ts'
 import {
@@ -19,7 +22,10 @@ import { LineError } from '../../../core/csv/table.ts'
 import type { FileProduct, FileVariant } from '../formats/format.ts'
 import type { Warn } from '../warnings.ts'
 
-/** The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole product. */
+/**
+ * The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole
+ * product.
+ */
 const textLimits = [
   ['title', 'Titles', 500],
   ['description', 'Descriptions', descriptionLengthMax],
@@ -93,7 +99,10 @@ export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'opti
   return title === variantTitle(options) ? '' : title
 }
 
-/** Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column for them. */
+/**
+ * Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column
+ * for them.
+ */
 function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
   if (known.length === 0) return []
   const patches = variants.map(({ patch }) => patch)
@@ -117,7 +126,10 @@ function checkRepeatedSkus(variants: readonly FileVariant[]): void {
   }
 }
 
-/** Puts the variants of a price or stock list, which has no product title, into the order that the product already has. */
+/**
+ * Puts the variants of a price or stock list, which has no product title, into the order that the product
+ * already has.
+ */
 export function keepVariantOrder(product: FileProduct, before: ProductFields | null): FileProduct {
   if (before === null || product.fields.title !== undefined) return product
   const positions = new Map(before.variants.map(({ id }, position) => [id, position]))
@@ -138,7 +150,10 @@ function chooseTitle({ title, options }: VariantPatch, match: Variant | undefine
   return derived === variantTitle(match.options) ? undefined : derived
 }
 
-/** Returns the product's options in the order of the file's columns, or undefined if no variant's options change. */
+/**
+ * Returns the product's options in the order of the file's columns, or undefined if no variant's options
+ * change.
+ */
 function chooseOptions(
   { optionNames, variants }: FileProduct,
   matches: readonly (Variant | undefined)[],
@@ -153,7 +168,9 @@ function chooseOptions(
   return deriveOptions(all).sort((a, b) => optionNames.indexOf(a.name) - optionNames.indexOf(b.name))
 }
 
-/** A file that has only some of a product's rows adds its images to the product's. Any other replaces them. */
+/**
+ * A file that has only some of a product's rows adds its images to the product's. Any other replaces them.
+ */
 function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
   const known = new Set(kept.map(({ src }) => src))
   const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
@@ -162,7 +179,10 @@ function chooseImages(product: FileProduct, kept: ProductFields['images'], warn:
   return fitList([...kept, ...images], 'images', warn)
 }
 
-/** Returns the patch for a product that begins on `line`. @throws LineError */
+/**
+ * Returns the patch for a product that begins on `line`.
+ * @throws LineError
+ */
 export function toPatch(
   product: FileProduct,
   before: ProductFields | null,

@@ -19,7 +19,10 @@ import { NumberReader } from './numbers.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
 import { ValueReader } from './values.ts'
 
-/** A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by product. */
+/**
+ * A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by
+ * product.
+ */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** What a CSV import needs to know about the shop and the request. */
@@ -166,7 +169,10 @@ class CsvImport {
   }
 }
 
-/** Reads a file's header. @throws `invalid-request` if the file is not CSV */
+/**
+ * Reads a file's header.
+ * @throws `invalid-request` if the file is not CSV
+ */
 export async function openCsv(source: ByteSource): Promise<CsvFile> {
   checkFileType(await readHead(source))
   return await readCsv(source)
@@ -203,7 +209,8 @@ export function warnOfDialect(
 }
 
 /**
- * Yields one change per product, and reports to `tally` what it does not keep. A product is accepted or rejected as a whole.
+ * Yields one change per product, and reports to `tally` what it does not keep. A product is accepted or
+ * rejected as a whole.
  * @throws `invalid-request` before the first change if the file can't be read, or `too-large`
  */
 export async function* readCsvProducts(

@@ -22,8 +22,8 @@ export function findGramsPerUnit(unit: string): number | undefined {
 }
 
 /**
- * Reads the typed values of one product. A method returns undefined to leave a field as it is, and null to clear it. An
- * optional value that can't be read is reported and left as it is.
+ * Reads the typed values of one product. A method returns undefined to leave a field as it is, and null to
+ * clear it. An optional value that can't be read is reported and left as it is.
  */
 export class ValueReader {
   readonly warn: Warn
@@ -54,7 +54,10 @@ export class ValueReader {
     return quote(this.#header.describe(column))
   }
 
-  /** Returns undefined for an empty cell. @throws LineError */
+  /**
+   * Returns undefined for an empty cell.
+   * @throws LineError
+   */
   price(row: Row, column: Column, rounds = false): Money | undefined {
     const text = row.text(column)
     if (!text) return undefined
@@ -81,7 +84,10 @@ export class ValueReader {
     return grams === null || grams > weightGramsMax ? this.skip(column, 'a weight in a known unit') : grams
   }
 
-  /** Reads a number and its unit from two cells. `implied` is the number beside a unit alone. 0 clears the measure. */
+  /**
+   * Reads a number and its unit from two cells. `implied` is the number beside a unit alone. 0 clears the
+   * measure.
+   */
   measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
     const [text, unitText = ''] = [row.text(column), row.text(unitColumn)]
     if (!text && unitText === '') return text === '' ? null : undefined
@@ -104,7 +110,10 @@ export class ValueReader {
       : quantity
   }
 
-  /** Reads a truth value, for which the format may have its own `words`, in lowercase. Returns undefined for an empty cell. */
+  /**
+   * Reads a truth value, for which the format may have its own `words`, in lowercase. Returns undefined for
+   * an empty cell.
+   */
   boolean(row: Row, column: Column, words: { readonly [word: string]: boolean } = {}): boolean | undefined {
     const text = row.text(column)?.toLowerCase()
     if (!text) return undefined

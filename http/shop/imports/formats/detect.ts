@@ -40,7 +40,9 @@ const fileTypes: readonly (readonly [start: RegExp, description: Message])[] = [
   [/^\s*(?:\[\s*)?\{/, 'JSON; JSON Lines needs the extension .jsonl or the type application/jsonl'],
 ]
 
-/** CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has. */
+/**
+ * CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has.
+ */
 const otherFormats: { readonly [description: string]: readonly string[] } = {
   'Shopify’s order export': ['Financial Status|Lineitem name'],
   'Shopify’s translation export': ['Identification|Locale|Translated content'],
@@ -90,7 +92,10 @@ export function checkFileType(head: Buffer): void {
   if (type !== undefined) throw refuse(type[1])
 }
 
-/** Returns the reader for a file with this header. @throws `invalid-request` if there is none */
+/**
+ * Returns the reader for a file with this header.
+ * @throws `invalid-request` if there is none
+ */
 export function openFormat(header: Header, context: FormatContext): FormatReader {
   // A product CSV may have any further columns, so its own unmistakable ones come first.
   const isProductCsv =

@@ -10,7 +10,10 @@ import type { ValueReader } from '../csv/values.ts'
 /** Returns a product as it is before the import. */
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
-/** A variant as a file describes it. An empty `title` stands for the option values. A null `stock` changes none. */
+/**
+ * A variant as a file describes it. An empty `title` stands for the option values. A null `stock` changes
+ * none.
+ */
 export type FileVariant = {
   readonly line: number
   readonly patch: VariantPatch

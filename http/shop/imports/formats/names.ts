@@ -7,7 +7,10 @@ import { LineError, type Column, type Row } from '../../../core/csv/table.ts'
 import type { Warn } from '../warnings.ts'
 import type { FormatContext } from './format.ts'
 
-/** Derives a handle from a title as Shopify and WordPress do, so that most products keep their old URL's last part. */
+/**
+ * Derives a handle from a title as Shopify and WordPress do, so that most products keep their old URL's last
+ * part.
+ */
 export function deriveHandle(title: string): Handle {
   const handle = title
     .slice(0, 200)
@@ -50,7 +53,10 @@ export function listSkuOwners(context: FormatContext, row: Row, column: Column):
   return sku ? context.findBySku(sku as Sku) : []
 }
 
-/** Returns the product of a row that has only a SKU to go by. @throws LineError unless exactly one variant has it */
+/**
+ * Returns the product of a row that has only a SKU to go by.
+ * @throws LineError unless exactly one variant has it
+ */
 export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
   const [handle, other] = listSkuOwners(context, row, column)
   const sku = quote(row.text(column) ?? '')

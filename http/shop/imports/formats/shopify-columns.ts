@@ -1,4 +1,7 @@
-/** The columns of Shopify's product CSV. Each list has the classic title, which the export writes, then other editions'. */
+/**
+ * The columns of Shopify's product CSV. Each list has the classic title, which the export writes, then other
+ * editions'.
+ */
 
 import type { Column, Header } from '../../../core/csv/table.ts'
 

@@ -1,4 +1,7 @@
-/** Reads Shopify's inventory export: a row for each variant and location, or a column for each location. It changes only stock. */
+/**
+ * Reads Shopify's inventory export: a row for each variant and location, or a column for each location. It
+ * changes only stock.
+ */
 
 import type { ProductFields } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
@@ -43,7 +46,9 @@ function findColumns(header: Header) {
 
 type Reading = { readonly columns: ReturnType<typeof findColumns>; readonly values: ValueReader }
 
-/** Returns the units for sale in each location of a row. An invalid one is NaN, and an empty one undefined. */
+/**
+ * Returns the units for sale in each location of a row. An invalid one is NaN, and an empty one undefined.
+ */
 function readUnits({ columns, values }: Reading, row: Row): (number | undefined)[] {
   const read = (column: number | undefined): number | undefined => {
     if (!row.isFilled(column)) return undefined

@@ -1,4 +1,7 @@
-/** Reads Shopify's product CSV: one row per variant or image, with the product's own fields in the row that has its title. */
+/**
+ * Reads Shopify's product CSV: one row per variant or image, with the product's own fields in the row that
+ * has its title.
+ */
 
 import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
 import { measurementSchema, toMeasurement } from '../../../../node/shop/catalog/unit-price.ts'
@@ -56,7 +59,10 @@ function readHandle(row: Row, text: string): Handle {
   )
 }
 
-/** Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing handles. */
+/**
+ * Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing
+ * handles.
+ */
 function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
   const handles = new UniqueHandles()
   const byTitle = new Map<string, Handle>()
@@ -235,7 +241,10 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
   }
 }
 
-/** As at Shopify, a quantity beside an empty tracker is not tracked. Without a quantity, no tracking starts or stops. */
+/**
+ * As at Shopify, a quantity beside an empty tracker is not tracked. Without a quantity, no tracking starts or
+ * stops.
+ */
 function readStock({ columns, values }: Reading, row: Row): ImportedStock | null {
   const tracker = row.text(columns.tracker)
   const quantity = values.quantity(row, columns.quantity)
@@ -291,7 +300,10 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   return { fields, images, optionNames, variants, isContinuation: head === undefined }
 }
 
-/** Many formats have `SKU` and `Price`, so beside `SKU` only the columns of a price or stock list are accepted. */
+/**
+ * Many formats have `SKU` and `Price`, so beside `SKU` only the columns of a price or stock list are
+ * accepted.
+ */
 function namesVariantsBySku(header: Header): boolean {
   const { sku, price, compareAtPrice, barcode, tracker, quantity, policy } = shopifyTitles
   const { totalMeasure, totalMeasureUnit, baseMeasure, baseMeasureUnit } = shopifyTitles

@@ -1,9 +1,15 @@
-/** The columns of WooCommerce's product export. Their titles are in the language of the shop's admin; their values are not. */
+/**
+ * The columns of WooCommerce's product export. Their titles are in the language of the shop's admin; their
+ * values are not.
+ */
 
 import { Header, type Column } from '../../../core/csv/table.ts'
 import { findGramsPerUnit } from '../csv/values.ts'
 
-/** Titles in English, German, French, Spanish, Italian, Portuguese, Dutch and Russian, and the importer's field names, separated by `|`. */
+/**
+ * Titles in English, German, French, Spanish, Italian, Portuguese, Dutch and Russian, and the importer's
+ * field names, separated by `|`.
+ */
 const translations = {
   id: 'ID',
   type: 'Type|Typ|Tipo|Тип',
@@ -102,7 +108,10 @@ function readUnit(title = ''): string | undefined {
   return /[(（]([^()（）]{1,10})[)）]$/.exec(title.slice(-12))?.[1]
 }
 
-/** Returns the English titles of a complete export in any language, which always has the same order of columns. */
+/**
+ * Returns the English titles of a complete export in any language, which always has the same order of
+ * columns.
+ */
 function translateByOrder(header: Header): string[] {
   const { titles } = header
   const names = [...titles]

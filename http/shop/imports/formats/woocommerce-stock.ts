@@ -30,7 +30,10 @@ function warnOfSharing({ values }: Reading): void {
   )
 }
 
-/** Reads the stock in one row. If `isShared`, several variants take from its quantity, which is then kept only if it is used up. */
+/**
+ * Reads the stock in one row. If `isShared`, several variants take from its quantity, which is then kept only
+ * if it is used up.
+ */
 export function readStock(reading: Reading, row: Row, isShared = false): ImportedStock | null {
   const { columns, values } = reading
   if (usesParent(reading, row)) {

@@ -34,7 +34,10 @@ export function unescapeLines(text: string): string {
   return text.replace(/\\\\n|\r?\n?\\n|\r\n?/g, (found) => (found === '\\\\n' ? '\\n' : '\n')).trim()
 }
 
-/** Turns empty lines into paragraphs and other line breaks into `<br>`, as WordPress does when it shows a text. */
+/**
+ * Turns empty lines into paragraphs and other line breaks into `<br>`, as WordPress does when it shows a
+ * text.
+ */
 export function addParagraphs(text: string): string {
   const blocks = text
     .split('\n')

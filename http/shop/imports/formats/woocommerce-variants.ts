@@ -37,7 +37,10 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
   })
 }
 
-/** Returns the times at which a date may begin. A spreadsheet program writes 1/2/2026 for January or for February. */
+/**
+ * Returns the times at which a date may begin. A spreadsheet program writes 1/2/2026 for January or for
+ * February.
+ */
 function parseDate(text: string): number[] {
   const [, first = '', second = '', third = ''] =
     /^(\d{1,4})[-./] ?(\d\d?)[-./] ?(\d{1,4})\b/.exec(text) ?? []
@@ -82,14 +85,19 @@ function readPrices(reading: WooReading, row: Row): Pick<VariantPatch, 'price' |
   return { price: sale, compareAtPrice: regular }
 }
 
-/** Reads a row's tax class. `parent` stands for the product's, which stays as it is if the file lacks that row. */
+/**
+ * Reads a row's tax class. `parent` stands for the product's, which stays as it is if the file lacks that
+ * row.
+ */
 function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch['taxClass'] {
   const name = reading.values.taxClass(row, reading.columns.taxClass)
   if (name?.toLowerCase() !== 'parent') return name?.toLowerCase() === 'standard' ? null : name
   return row === parent ? undefined : readTaxClass(reading, parent, parent)
 }
 
-/** Reads what a simple product and a variation have in common. A variation inherits its weight and tax status. */
+/**
+ * Reads what a simple product and a variation have in common. A variation inherits its weight and tax status.
+ */
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
   const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
@@ -126,7 +134,9 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
   return { ...patch, image }
 }
 
-/** Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is. */
+/**
+ * Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is.
+ */
 export function readKnownVariants(reading: WooReading, rows: readonly Row[]): FileVariant[] {
   const { columns, values } = reading
   const { published, description, shortDescription, categories, tags, brands, images } = columns
@@ -150,7 +160,10 @@ function tooManyVariants({ line }: Row): LineError {
   )
 }
 
-/** Returns each combination of one value per option. @throws LineError if there are too many */
+/**
+ * Returns each combination of one value per option.
+ * @throws LineError if there are too many
+ */
 function combine(row: Row, choices: readonly (readonly [string, readonly string[]])[]): Variant['options'][] {
   let all: Variant['options'][] = [{}]
   for (const [name, options] of choices) {
@@ -160,7 +173,9 @@ function combine(row: Row, choices: readonly (readonly [string, readonly string[
   return all
 }
 
-/** Reads the variations. One for "any size" becomes a variant for each size that has no variation of its own. */
+/**
+ * Reads the variations. One for "any size" becomes a variant for each size that has no variation of its own.
+ */
 export function readVariations(
   reading: WooReading,
   parent: Row,

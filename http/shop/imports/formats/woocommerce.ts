@@ -37,7 +37,10 @@ function isVariation(columns: WooColumns, row: Row): boolean {
   return readType(columns, row).endsWith('variation')
 }
 
-/** The export has no handles, so they are derived from the names. Variations find them by their parent's ID or SKU, or else by their own SKU. */
+/**
+ * The export has no handles, so they are derived from the names. Variations find them by their parent's ID or
+ * SKU, or else by their own SKU.
+ */
 class Parents {
   readonly #columns: WooColumns
   readonly #context: FormatContext
@@ -126,7 +129,10 @@ function readDescription(
   return text.includes('\n') ? addParagraphs(text) : text
 }
 
-/** The first category that has no subcategory in the list is the product's. The other such categories become tags. */
+/**
+ * The first category that has no subcategory in the list is the product's. The other such categories become
+ * tags.
+ */
 function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
   const paths = splitList(row.text(columns.categories) ?? '')
   const ancestors = new Set(paths.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('>'))).trim()))
@@ -164,7 +170,10 @@ function readFields(reading: WooReading, row: Row, before: ProductFields | null)
   }
 }
 
-/** WooCommerce shows a product without a price, but does not sell it. It stays a draft for as long as it has none. */
+/**
+ * WooCommerce shows a product without a price, but does not sell it. It stays a draft for as long as it has
+ * none.
+ */
 function draftIfUnpriced(
   { columns, values }: WooReading,
   product: FileProduct,
@@ -204,7 +213,10 @@ function readVariants(
   return readVariations(reading, row, attributes, variations)
 }
 
-/** The export has no slugs. So these are the link by id, and the slugs that WordPress derives from the name by other rules. */
+/**
+ * The export has no slugs. So these are the link by id, and the slugs that WordPress derives from the name by
+ * other rules.
+ */
 function listOldPaths(columns: WooColumns, row: Row): string[] {
   const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]
   const handle = deriveHandle(name)

@@ -1,4 +1,6 @@
-/** Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell. */
+/**
+ * Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell.
+ */
 
 import {
   customersPerCommandMax,
@@ -148,7 +150,10 @@ function readCustomer(
   return { email, ...omitUndefined({ name, address, note }) }
 }
 
-/** Returns the reader for a file of customers, or null if it is none. @throws `forbidden` if the role may not add customers */
+/**
+ * Returns the reader for a file of customers, or null if it is none.
+ * @throws `forbidden` if the role may not add customers
+ */
 export function openCustomers(
   { node }: AppContext,
   header: Header,

@@ -1,4 +1,7 @@
-/** Imports a file whose rows stand alone, such as redirects or customers. Like products, all are read before any is sent. */
+/**
+ * Imports a file whose rows stand alone, such as redirects or customers. Like products, all are read before
+ * any is sent.
+ */
 
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -41,7 +44,10 @@ export type ListReader<Item> = ListWriter<Item> & {
 /** Yield to the event loop after this many rows. */
 const rowsPerTick = 200
 
-/** Writes the valid rows to `items`, and returns their number. @throws `invalid-request` for a malformed file, `too-large` */
+/**
+ * Writes the valid rows to `items`, and returns their number.
+ * @throws `invalid-request` for a malformed file, `too-large`
+ */
 async function spoolItems<Item>(
   file: CsvFile,
   reader: ListReader<Item>,
@@ -90,7 +96,10 @@ async function spoolItems<Item>(
   return lines.size
 }
 
-/** Writes spooled items, each `[line, item]` as JSON, one batch at a time. `isFirst` means that nothing has changed yet. */
+/**
+ * Writes spooled items, each `[line, item]` as JSON, one batch at a time. `isFirst` means that nothing has
+ * changed yet.
+ */
 export async function writeItems<Item>(
   items: Spool,
   { batchLength, write }: ListWriter<Item>,

@@ -19,7 +19,10 @@ import type { ListReader, ListWriter, RowNotes } from './list.ts'
 const fromTitles = ['Redirect from', 'source', 'source URL', 'path']
 const toTitles = ['Redirect to', 'target', 'target URL']
 
-/** Returns what writes redirects. With `keepsExisting`, it only adds. A dry run lists its changes in `tally`, if there is one. */
+/**
+ * Returns what writes redirects. With `keepsExisting`, it only adds. A dry run lists its changes in `tally`,
+ * if there is one.
+ */
 export function createRedirectWriter(
   { node: { redirects } }: AppContext,
   { dryRun, by }: SendOptions,

@@ -35,7 +35,10 @@ const kindTabs = [
   ['credit-note', msg('Credit notes')],
 ] as const
 
-/** Converts a search text, which is the number of a document or of an order, to a filter. Null matches nothing. */
+/**
+ * Converts a search text, which is the number of a document or of an order, to a filter. Null matches
+ * nothing.
+ */
 async function resolveSearch({ node }: AppContext, q: string | undefined): Promise<FormValues | null> {
   if (q === undefined) return {}
   const number = q.replaceAll(/\s/g, '').toUpperCase()

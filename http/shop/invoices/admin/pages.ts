@@ -1,4 +1,6 @@
-/** Invoices and credit notes in the admin UI: their list, their printouts, and their card on an order's page. */
+/**
+ * Invoices and credit notes in the admin UI: their list, their printouts, and their card on an order's page.
+ */
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../../node/shop/invoices/invoice.ts'
@@ -172,7 +174,10 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
   return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
 }
 
-/** The pages of one document and of all documents of an order, its PDF, and the forms that issue an invoice and replace one. */
+/**
+ * The pages of one document and of all documents of an order, its PDF, and the forms that issue an invoice
+ * and replace one.
+ */
 export const adminInvoicePages = [
   adminPage('finances:read').get('/admin/invoices/:number', async ({ shop, context }) => {
     const invoice = await requireInvoice(shop, context.req.param('number'))

@@ -22,7 +22,10 @@ async function isOutdated({ node }: AppContext, order: OrderRecord, number: stri
   )
 }
 
-/** Renders the form for the order's current invoice. It is folded away, unless staff have corrected the order since. */
+/**
+ * Renders the form for the order's current invoice. It is folded away, unless staff have corrected the order
+ * since.
+ */
 export async function reissueForm(shop: AppContext, order: OrderRecord, number: string): Promise<Html | ''> {
   if (!isSale(order.status) || order.contact === undefined) return ''
   const explanation = t(

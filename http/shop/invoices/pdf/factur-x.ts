@@ -3,7 +3,10 @@
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
 
 const fileName = 'factur-x.xml'
-/** Stands in for `&`, which the library does not always escape (findings/xmlbuilder2-entity-text.sh). No text has it. */
+/**
+ * Stands in for `&`, which the library does not always escape (findings/xmlbuilder2-entity-text.sh). No text
+ * has it.
+ */
 const ampersand = '\u0080'
 const namespace = 'urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#'
 const properties = Object.entries({
@@ -40,7 +43,8 @@ const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
 export async function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: Ubl, issuedAt: Date): Promise<void> {
   // Imported here, because most documents don't need it.
   const { FormatFactoryService } = await import('@e-invoice-eu/core')
-  // Its `InvoiceService` compiles a schema for every invoice, and refuses currencies that are newer than the library.
+  // Its `InvoiceService` compiles a schema for every invoice, and refuses currencies that are newer than the
+  // library.
   const format = new FormatFactoryService().createFormatService('CII', console)
   const masked = JSON.parse(JSON.stringify(invoice).replaceAll('&', ampersand)) as Ubl
   const xml = String(await format.generate(masked, { format: 'CII', lang: 'en' })).replaceAll(

@@ -1,4 +1,7 @@
-/** The PDF of an invoice or credit note. It follows from the stored document alone, so every node renders the same bytes. */
+/**
+ * The PDF of an invoice or credit note. It follows from the stored document alone, so every node renders the
+ * same bytes.
+ */
 
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
@@ -17,7 +20,10 @@ const otherScript = /(?![\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Arabic}\p{
 export const getPdfThread = defineService(() => new PdfThread())
 const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
 
-/** Returns null if the logo is damaged, which it is on every node. Any other failure must not change the document, so it throws. */
+/**
+ * Returns null if the logo is damaged, which it is on every node. Any other failure must not change the
+ * document, so it throws.
+ */
 async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
   const { type, base64 } = await shop.node.invoices.getLogo(hash)
   const bytes = Buffer.from(base64, 'base64')
@@ -39,7 +45,10 @@ async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLog
   return logo
 }
 
-/** Returns a document's messages. Its dates and amounts are in English if the font can't print those of its locale. */
+/**
+ * Returns a document's messages. Its dates and amounts are in English if the font can't print those of its
+ * locale.
+ */
 function getPrintableI18n({ branding }: AppContext, invoice: Invoice): I18n {
   const own = branding.getI18n(invoice)
   const isPrintable = !otherScript.test(own.day(invoice.issuedAt) + own.money(1, invoice.currency))
@@ -52,7 +61,8 @@ export function formatPdfName({ number }: Invoice): string {
 }
 
 /**
- * Renders a document as PDF/A-3, and as Factur-X if its buyer has a VAT ID. To render many, await one after the other.
+ * Renders a document as PDF/A-3, and as Factur-X if its buyer has a VAT ID. To render many, await one after
+ * the other.
  * @throws `overloaded` if the caller's queue is full, or `no-primary`
  */
 export async function renderInvoicePdf(
@@ -75,7 +85,10 @@ export async function renderInvoicePdf(
   return { name: formatPdfName(invoice), bytes: await getPdfThread(shop).render(request, caller) }
 }
 
-/** Responds with a document's PDF. A shopper's request counts against the limits of its address and its order. @throws like `renderInvoicePdf`, `too-many-requests` */
+/**
+ * Responds with a document's PDF. A shopper's request counts against the limits of its address and its order.
+ * @throws like `renderInvoicePdf`, `too-many-requests`
+ */
 export async function downloadPdf(
   { shop, context }: AppRequest,
   invoice: Invoice,

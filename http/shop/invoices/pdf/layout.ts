@@ -161,7 +161,10 @@ function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): 
   flow.paragraph(intro, plain, 2)
 }
 
-/** Draws a table up to the right margin. The first column gets the width that the others leave after `from`, or a minimum. */
+/**
+ * Draws a table up to the right margin. The first column gets the width that the others leave after `from`,
+ * or a minimum.
+ */
 function drawTable(
   flow: Flow,
   from: number,

@@ -31,7 +31,10 @@ function createQueue(waitingMax: number): Semaphore {
   return new Semaphore(1, { waitingMax, message: 'too many PDFs are being rendered; try again' })
 }
 
-/** Renders PDFs one at a time on a worker thread, which starts with the first, and ends when it is idle or fails. */
+/**
+ * Renders PDFs one at a time on a worker thread, which starts with the first, and ends when it is idle or
+ * fails.
+ */
 export class PdfThread {
   /** Only the first of each queue waits for a turn, so that one caller's backlog delays no other. */
   readonly #queues = { shopper: createQueue(8), staff: createQueue(64), mail: createQueue(64) }
@@ -49,7 +52,10 @@ export class PdfThread {
     return this.#thread.isRunning
   }
 
-  /** Returns the bytes of a PDF. @throws `overloaded` if the caller's queue is full, or the thread's error */
+  /**
+   * Returns the bytes of a PDF.
+   * @throws `overloaded` if the caller's queue is full, or the thread's error
+   */
   render(request: PdfRequest, caller: PdfCaller): Promise<Uint8Array> {
     return this.#queues[caller].run(() => this.#turns.run(() => this.#render(request)))
   }

@@ -1,4 +1,7 @@
-/** Breaks text into lines and draws them. PDFKit alone would print blanks for missing characters, and Arabic words in reverse order. */
+/**
+ * Breaks text into lines and draws them. PDFKit alone would print blanks for missing characters, and Arabic
+ * words in reverse order.
+ */
 
 import bidiPackage from 'bidi-js'
 import { fonts, type Face } from './fonts.ts'

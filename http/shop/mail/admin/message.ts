@@ -21,7 +21,10 @@ export function mailHref(event: number, audience: Audience): string {
   return `/admin/mail/${event}/${audience}`
 }
 
-/** An e-mail needs inline styles. The sandbox gives it no scripts, no forms and no access to the admin's origin. */
+/**
+ * An e-mail needs inline styles. The sandbox gives it no scripts, no forms and no access to the admin's
+ * origin.
+ */
 const sandbox = 'allow-popups allow-popups-to-escape-sandbox'
 const frameHeaders = {
   'Content-Security-Policy': [

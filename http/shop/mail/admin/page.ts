@@ -212,7 +212,10 @@ const editor = new Editor({
   },
 })
 
-/** The admin pages about e-mail. Only an owner sets the addresses, because the merchant's copies have personal data. */
+/**
+ * The admin pages about e-mail. Only an owner sets the addresses, because the merchant's copies have personal
+ * data.
+ */
 export const mailPages = [
   ...editor.routes({ read: 'customers:read', write: 'system' }),
   adminPage('system').post(`${path}/discard`, (visit) =>

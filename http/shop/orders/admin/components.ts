@@ -67,7 +67,10 @@ const holdLabels = {
   overshipped: msg('Overshipped'),
 } as const satisfies { [hold in Hold]: string }
 
-/** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
+/**
+ * Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing
+ * slip.
+ */
 export function explainNotPacked(order: OrderRecord): string | null {
   const { status, holds = [] } = order
   if (isSale(status) && !hasParcel(order)) return t('Nothing to ship')
@@ -121,7 +124,10 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])
 }
 
-/** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
+/**
+ * Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is
+ * due on delivery, and for a pending erasure.
+ */
 export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
   const isPlain = payment === undefined || payment === 'paid' || payment === status
@@ -173,7 +179,10 @@ export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }
 
 const itemsShownMax = 3
 
-/** Renders the first three lines of what is left to ship, or else of all that the customer gets, and a count of the rest. */
+/**
+ * Renders the first three lines of what is left to ship, or else of all that the customer gets, and a count
+ * of the rest.
+ */
 export function itemsHtml(order: OrderRecord): Html {
   const all = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
   const lines = isPartiallyShipped(order) ? listUnshippedLines(order) : all
@@ -233,7 +242,10 @@ export function actionMenu(label: string, items: readonly (Html | '')[]): Html |
   </details>`
 }
 
-/** Renders the choice to put units back into stock. The hidden field tells an unchecked box from a form without one. */
+/**
+ * Renders the choice to put units back into stock. The hidden field tells an unchecked box from a form
+ * without one.
+ */
 export function restockCheckbox({ restock }: FormValues): Html {
   return html`<input type="hidden" name="restock" value="false" />
     <label
@@ -242,7 +254,10 @@ export function restockCheckbox({ restock }: FormValues): Html {
     >`
 }
 
-/** Returns the revision at which a form was rendered. @throws `invalid-request` */
+/**
+ * Returns the revision at which a form was rendered.
+ * @throws `invalid-request`
+ */
 export function readRevision(shop: AppContext, { revision = '' }: FormValues): number {
   if (!/^\d{1,15}$/.test(revision)) throw invalidRequest('form: revision: not a number')
   return parseRevision(shop, Number(revision))!
@@ -268,7 +283,9 @@ export function describeOrderError(error: unknown): string {
 /** Why a form was not saved: a message for the page, or errors at its fields. */
 export type Failure = { readonly status?: number; readonly message?: string; readonly errors?: Errors }
 
-/** Explains why an order change failed, at the field if one is at fault. Rethrows anything but a SoukError. */
+/**
+ * Explains why an order change failed, at the field if one is at fault. Rethrows anything but a SoukError.
+ */
 export function describeFailure(shop: AppContext, error: unknown): Failure {
   if (!isSoukError(error)) throw error
   const { errors, max } = error.data as { errors?: FieldError[]; max?: number }

@@ -70,7 +70,8 @@ const payment: Action = {
   amount: { title: msg('Amount due'), read: getAmountDue },
   findObstacle: findPaymentObstacle,
   async apply({ shop, staff, form }, order) {
-    // The revision fixes the amount that was shown. As the reference, it also makes a second submission a retry.
+    // The revision fixes the amount that was shown. As the reference, it also makes a second submission a
+    // retry.
     const shown = form[`revision.${order.id}`] ?? ''
     const revision = readRevision(shop, { revision: shown })
     const obstacle = revision === order.history.length ? findPaymentObstacle(order) : null

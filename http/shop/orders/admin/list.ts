@@ -63,8 +63,8 @@ const tabParams = ['status', 'payment', 'open'] as const
 const noTab = { status: '', payment: '', open: '' }
 
 /**
- * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because a URL without
- * a query restores the last filter.
+ * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because
+ * a URL without a query restores the last filter.
  */
 function listHref(filter: FormValues, change: FormValues = {}): string {
   const { status = '', ...rest } = { ...filter, ...change }
@@ -93,7 +93,9 @@ function filterForm(filter: FormValues): Html {
   ])
 }
 
-/** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
+/**
+ * Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship.
+ */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
   return deadline === null
@@ -269,7 +271,10 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }
 
-/** Redirects to the order before or after one in the list that was last shown, even if it has left that list. At the end, it is the list. */
+/**
+ * Redirects to the order before or after one in the list that was last shown, even if it has left that list.
+ * At the end, it is the list.
+ */
 async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
   const { order } = await shop.node.orders.get(pathOrder(context))
   const filter = restoreFilter(getCookie(context, filterCookie))

@@ -190,7 +190,10 @@ function neighborLinks({ id }: OrderRecord): Html {
   </span>`
 }
 
-/** Returns the one card that asks for action: money that is due comes before goods, unless the order may ship unpaid. */
+/**
+ * Returns the one card that asks for action: money that is due comes before goods, unless the order may ship
+ * unpaid.
+ */
 function findNextStep(shop: AppContext, staff: Staff, order: OrderRecord): 'payment' | 'shipment' | null {
   if (hasHold(order, 'cancellation-requested')) return null
   const canShip = canChange(staff, 'shipped') && isReadyToShip(shop, order)

@@ -1,4 +1,6 @@
-/** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
+/**
+ * The card with an order's money, where staff record payments and refunds, and send a refund through Stripe.
+ */
 
 import { html } from 'hono/html'
 import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
@@ -130,7 +132,10 @@ function moneyForm(
   )
 }
 
-/** Renders the button that sends what is due through Stripe, and the form for money that went back another way. */
+/**
+ * Renders the button that sends what is due through Stripe, and the form for money that went back another
+ * way.
+ */
 function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number, failed: FormState): Html {
   const typed = formatAmount(amount, shop.i18n.locale, shop.node.catalog.currency().digits)
   const button = html`<p>
@@ -166,7 +171,10 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
     </p>`
 }
 
-/** Renders the form for the money that is due. A payment can arrive at any time, so its form is there but folded away unless it `isNext`. */
+/**
+ * Renders the form for the money that is due. A payment can arrive at any time, so its form is there but
+ * folded away unless it `isNext`.
+ */
 function formsHtml(
   shop: AppContext,
   order: OrderRecord,
@@ -293,7 +301,10 @@ function describePayment(order: OrderRecord): string {
     : t(paymentMessages[payment])
 }
 
-/** Renders an order's money and its form. `failed` restores the input and errors of a failed submission. `refundable` is what Stripe can return. */
+/**
+ * Renders an order's money and its form. `failed` restores the input and errors of a failed submission.
+ * `refundable` is what Stripe can return.
+ */
 export function paymentCard(
   { shop, staff }: AdminVisit,
   order: OrderRecord,

@@ -47,7 +47,10 @@ function packingTable({ i18n }: AppContext, { order, shipment }: Slip): Html {
   ${table('list lines', heads, rows)}`
 }
 
-/** Renders a packing slip. It goes to the shopper, so it uses the shop's locale and brand, unlike the admin UI. */
+/**
+ * Renders a packing slip. It goes to the shopper, so it uses the shop's locale and brand, unlike the admin
+ * UI.
+ */
 function slipHtml(shop: AppContext, slip: Slip): Html {
   const { order } = slip
   const { i18n, branding } = shop
@@ -76,7 +79,10 @@ function printView(title: string, remarks: readonly string[], sheets: Html | Htm
   return { title, body, scripts: [coreAssets.printScript] }
 }
 
-/** Returns the slip of the shipment with a number. Without one, it is for the rest of an open order, or each shipment of a shipped one. */
+/**
+ * Returns the slip of the shipment with a number. Without one, it is for the rest of an open order, or each
+ * shipment of a shipped one.
+ */
 function listSlips(order: OrderRecord, number?: string): Slip[] {
   const sent = listShipments(order).map((shipment) => ({ order, shipment }))
   if (number !== undefined) return sent.filter(({ shipment }) => String(shipment.number) === number)

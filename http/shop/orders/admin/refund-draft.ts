@@ -45,7 +45,10 @@ export function sumUnassigned(order: OrderRecord): number {
   return sumGross(getRemainder(order).unassigned)
 }
 
-/** Returns the form's first values. `all` chooses all that is left of the order, `unshipped` what has yet to ship, and `assign` says what an earlier amount was for. */
+/**
+ * Returns the form's first values. `all` chooses all that is left of the order, `unshipped` what has yet to
+ * ship, and `assign` says what an earlier amount was for.
+ */
 export function createRefundValues(order: OrderRecord, { all, unshipped, assign }: FormValues): FormValues {
   const [isAll, isAssigning] = [all === 'true', assign === 'true']
   const chosen = unshipped === 'true' ? countUnshipped(order) : []

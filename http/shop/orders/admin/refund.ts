@@ -69,7 +69,10 @@ function nameAction(order: OrderRecord): string {
   return paid > refunded && balance <= 0 ? t('action|Refund') : t('Return or credit')
 }
 
-/** Renders the links to the refund page, if anything is left to refund or credit. Taking off the rest of a partially shipped order closes it. */
+/**
+ * Renders the links to the refund page, if anything is left to refund or credit. Taking off the rest of a
+ * partially shipped order closes it.
+ */
 export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
   const link = (query: string, label: string): Html =>

@@ -1,4 +1,7 @@
-/** The review after a restore or recovery: the orders that await release, and the payments whose order is gone. */
+/**
+ * The review after a restore or recovery: the orders that await release, and the payments whose order is
+ * gone.
+ */
 
 import { html } from 'hono/html'
 import type { Release } from '../../../../node/shop/orders/changes/order-change.ts'

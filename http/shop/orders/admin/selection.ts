@@ -1,4 +1,7 @@
-/** Actions on the selected orders, with one log command per order. The orders that fail are shown again with their errors. */
+/**
+ * Actions on the selected orders, with one log command per order. The orders that fail are shown again with
+ * their errors.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
@@ -28,7 +31,10 @@ export type OrderSelection = AdminVisit & {
 /** A form names each selected order, with its revision and tracking number. */
 export const selectionLimits = largeForm
 
-/** As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each code. */
+/**
+ * As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each
+ * code.
+ */
 export const noImplicitSubmit = html`<button disabled hidden></button>`
 
 /** Renders the response to a bulk action without any order. */
@@ -61,7 +67,10 @@ export function selectionActions({ back }: OrderSelection, button: string, field
   </div>`
 }
 
-/** Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the orders that failed. */
+/**
+ * Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the
+ * orders that failed.
+ */
 export async function applyToEach(
   selection: OrderSelection,
   done: 'shipped' | 'canceled' | 'confirmed' | 'deleted' | 'paid',

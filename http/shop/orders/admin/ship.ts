@@ -32,7 +32,10 @@ import {
   applyToEach,
 } from './selection.ts'
 
-/** Renders the checkbox that selects an order, with its revision, so that an order that changes meanwhile does not ship. */
+/**
+ * Renders the checkbox that selects an order, with its revision, so that an order that changes meanwhile does
+ * not ship.
+ */
 export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelected = false): Html {
   const revision = isOpenStatus(order.status)
     ? hidden({ [`revision.${order.id}`]: formatRevision(shop, order) })
@@ -53,7 +56,10 @@ export function carrierList(): Html {
   return datalist('carriers', carrierNames)
 }
 
-/** Builds a shipment's tracking from form fields. @throws `invalid-request` */
+/**
+ * Builds a shipment's tracking from form fields.
+ * @throws `invalid-request`
+ */
 export function parseTracking(carrier = '', numbers = ''): Tracking {
   return check(shipmentFields, toTracking(carrier.trim(), splitTracking(numbers)), 'form')
 }

@@ -42,7 +42,10 @@ import { isReadyToShip } from '../shipping/ready.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList } from './ship.ts'
 
-/** Reads the quantities of the form that ships. Without any, `lines` is undefined, which ships all that is left. */
+/**
+ * Reads the quantities of the form that ships. Without any, `lines` is undefined, which ships all that is
+ * left.
+ */
 export function readShipmentLines(
   order: OrderRecord,
   typed: FormValues,

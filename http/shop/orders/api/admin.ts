@@ -38,7 +38,10 @@ import {
   respondWithOrder,
 } from '../serializers.ts'
 
-/** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
+/**
+ * The body that changes an order's status. The order state machine rejects invalid transitions with
+ * `conflict`.
+ */
 const orderStatusBody = z
   .strictObject({
     status: orderStatusSchema.optional().describe('Required, except with `metadata`'),
@@ -87,8 +90,8 @@ function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds, hasLef
 }
 
 /**
- * Returns the order's current revision if the request corrects the shipment of an already shipped order, so that the client
- * can omit If-Match. Otherwise returns undefined.
+ * Returns the order's current revision if the request corrects the shipment of an already shipped order, so
+ * that the client can omit If-Match. Otherwise returns undefined.
  */
 async function implicitRevision({ node }: AppContext, id: OrderId, { status, shipment }: Body) {
   if (status !== 'shipped' || shipment === undefined) return undefined
@@ -126,7 +129,8 @@ export const adminOrderRoutes = [
     handler: async ({ shop, query: { local, ...query } }) => {
       const { orders } = shop.node
       const wanted = toOrderQuery(shop, query)
-      // With `local=true` the client asked for this node's possibly outdated copy, so the response is not marked as stale.
+      // With `local=true` the client asked for this node's possibly outdated copy, so the response is not
+      // marked as stale.
       const page =
         local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
       return toOrderPageResponse(shop, page, serializeOrder)

@@ -159,7 +159,10 @@ function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChang
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }
 
-/** Applies a change to the order in the path, with the request's author and If-Match, and responds with the order. */
+/**
+ * Applies a change to the order in the path, with the request's author and If-Match, and responds with the
+ * order.
+ */
 export async function commit(request: AdminRequest, change: OrderChange): Promise<Response> {
   const { shop, context } = request
   const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(request) })

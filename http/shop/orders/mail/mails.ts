@@ -1,4 +1,7 @@
-/** The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that it reports. */
+/**
+ * The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that
+ * it reports.
+ */
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
@@ -231,7 +234,8 @@ const refunded: Compose = (shop, order, number) => {
 const refundFailed: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { by, amount = 0, isChargeback } = order.history.at(-1)!
-  // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the money itself.
+  // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the
+  // money itself.
   if (by !== 'system' || isChargeback || hasHold(order, 'disputed')) return null
   return {
     ...opening(i18n, 'refundFailed', { number, amount: i18n.money(amount, order.currency) }),
@@ -259,14 +263,19 @@ function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): C
   }
 }
 
-/** Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
+/**
+ * Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was
+ * typed at checkout.
+ */
 function omitTypedText(order: OrderRecord): OrderRecord {
   const rest = { ...order }
   for (const field of orderDetailFields) delete rest[field]
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 
-/** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
+/**
+ * Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access.
+ */
 function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined || isByStaff(order)) return null
   const { i18n, shopUrl, node } = shop
@@ -306,7 +315,10 @@ function describeCancellationRequest({ i18n, shopUrl }: AppContext, { order }: S
   }
 }
 
-/** Drafts a customer's e-mail with `ifPlaced`, or with `ifRefused` for a refusal that no response has reported. */
+/**
+ * Drafts a customer's e-mail with `ifPlaced`, or with `ifRefused` for a refusal that no response has
+ * reported.
+ */
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
     if (record === undefined) return null

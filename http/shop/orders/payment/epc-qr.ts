@@ -8,7 +8,10 @@ const payloadBytesMax = 331
 const amountCentsMax = 99_999_999_999
 const referenceLengthMax = 140
 
-/** Returns the text of the code, or null if the account is outside SEPA or the transfer exceeds the format's limits. */
+/**
+ * Returns the text of the code, or null if the account is outside SEPA or the transfer exceeds the format's
+ * limits.
+ */
 export function createEpcPayload(
   account: BankAccount,
   amountCents: number,
@@ -18,15 +21,16 @@ export function createEpcPayload(
   if (!isSEPACountry(iban.slice(0, 2)) || reference.length > referenceLengthMax) return null
   if (!Number.isInteger(amountCents) || amountCents < 1 || amountCents > amountCentsMax) return null
   const amount = `EUR${(amountCents / 100).toFixed(2)}`
-  // A field is known by its line, so none may contain a line break. The empty ones are the purpose and the RF reference.
+  // A field is known by its line, so none may contain a line break. The empty ones are the purpose and the RF
+  // reference.
   const fields = ['BCD', '002', '1', 'SCT', bic, holder, iban, amount, '', '', reference]
   const payload = fields.map((field) => field.replaceAll(/\s+/g, ' ')).join('\n')
   return Buffer.byteLength(payload) <= payloadBytesMax ? payload : null
 }
 
 /**
- * Returns the rows of the code's modules, where true is dark, or null if the transfer can't be encoded. The amount is in euro
- * cents. Draw it with a light margin of four modules.
+ * Returns the rows of the code's modules, where true is dark, or null if the transfer can't be encoded. The
+ * amount is in euro cents. Draw it with a light margin of four modules.
  */
 export function createEpcMatrix(
   account: BankAccount,

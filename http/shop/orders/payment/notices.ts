@@ -15,7 +15,10 @@ function toHref({ shopUrl }: AppContext, url: string): string {
   return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url
 }
 
-/** Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another site. */
+/**
+ * Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another
+ * site.
+ */
 export function payLink(shop: AppContext, order: OrderRecord, isButton = true): Html | '' {
   const url = findPaymentUrl(shop, order)
   if (url === null) return ''
@@ -56,8 +59,8 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
 }
 
 /**
- * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying, so confirmation
- * may still be on its way.
+ * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying,
+ * so confirmation may still be on its way.
  */
 export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
   const { i18n } = shop

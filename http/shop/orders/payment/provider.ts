@@ -13,7 +13,10 @@ export interface PaymentProvider {
    * @throws SoukError if the provider can't take the payment now
    */
   start(order: OrderRecord): Promise<string>
-  /** Returns a lasting URL, if the provider needs no preparation. Otherwise links lead to the shop, which calls `start`. */
+  /**
+   * Returns a lasting URL, if the provider needs no preparation. Otherwise links lead to the shop, which
+   * calls `start`.
+   */
   link?(order: OrderRecord): string
   /** Looks for the order's payment in the background, because the shopper has returned from paying. */
   refresh?(order: OrderRecord): void

@@ -28,7 +28,10 @@ export function countRefundable(record: StripeRecord | null): number {
   return record === null ? 0 : sum(listRefundable(record).map(({ amount }) => amount))
 }
 
-/** Returns whether a refund form asks Stripe for the money. Otherwise it records a refund that staff have sent. */
+/**
+ * Returns whether a refund form asks Stripe for the money. Otherwise it records a refund that staff have
+ * sent.
+ */
 export function isStripeRefund(order: OrderRecord, typed: FormValues): boolean {
   return isPaidAtStripe(order) && typed['manual'] !== 'true'
 }
@@ -38,7 +41,10 @@ export function toRefundReference({ key, revision }: FormValues): string {
   return `admin-${computeCommandId('refund', [key, revision]).slice(-12)}`
 }
 
-/** Returns the id of the payment in the path. @throws `not-found` if it is malformed. */
+/**
+ * Returns the id of the payment in the path.
+ * @throws `not-found` if it is malformed.
+ */
 export function pathPayment(context: Context): string {
   return pathId(context, 'payment', (raw) => stripeIdSchema.parse(raw), 'payment')
 }

@@ -32,7 +32,10 @@ function toChunk(type: string, data: Buffer): Buffer {
   return chunk
 }
 
-/** Encodes modules as a 1-bit PNG in which each is a byte wide. Loading `sharp` for this would cost every node its memory. */
+/**
+ * Encodes modules as a 1-bit PNG in which each is a byte wide. Loading `sharp` for this would cost every node
+ * its memory.
+ */
 function toPng(rows: readonly boolean[][], modules: number): Buffer {
   const lineBytes = 1 + modules
   const lines = Buffer.alloc(8 * modules * lineBytes, 0xff)

@@ -25,7 +25,10 @@ export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
   return isReadyToShip(shop, order) && needsDelivery(order)
 }
 
-/** Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a formula keeps it. */
+/**
+ * Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a
+ * formula keeps it.
+ */
 function toPrinted(text: string | undefined): Cell {
   return text !== undefined && /^[\p{L}\d(]/u.test(text) ? { code: text } : text
 }

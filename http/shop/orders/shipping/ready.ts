@@ -37,7 +37,10 @@ export async function loadOrders(shop: AppContext, ids: readonly string[]): Prom
     .toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
 }
 
-/** Reads a page of the orders to ship, oldest first. @throws `no-primary`, because a stale page may list shipped orders */
+/**
+ * Reads a page of the orders to ship, oldest first.
+ * @throws `no-primary`, because a stale page may list shipped orders
+ */
 export async function readOrdersToShip(shop: AppContext, cursor?: string): Promise<OrderPage> {
   const query = toOrderQuery(shop, { open: 'to-ship', sort: 'oldest', limit: listLimitMax, cursor })
   const page = await shop.node.orders.list(query)

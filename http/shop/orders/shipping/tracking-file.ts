@@ -1,4 +1,7 @@
-/** The file of tracking numbers that comes back from a carrier. A number that its order has already changes nothing. */
+/**
+ * The file of tracking numbers that comes back from a carrier. A number that its order has already changes
+ * nothing.
+ */
 
 import { Readable } from 'node:stream'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
@@ -79,7 +82,10 @@ type Options = {
   readonly revisions?: (order: OrderRecord) => string | undefined
 }
 
-/** Reads the rows of a file. `carrier` applies to those that name none. @throws `invalid-request` */
+/**
+ * Reads the rows of a file. `carrier` applies to those that name none.
+ * @throws `invalid-request`
+ */
 export async function readTrackingFile(bytes: Buffer, carrier: string): Promise<TrackingRow[]> {
   const { header, rows } = await readCsv(() => Readable.from([bytes]), { allowsQuotes: true })
   const [order, tracking, named] = Object.values(titles).map((names) => header.find(...names.split(',')))
@@ -149,7 +155,10 @@ function planChange(
   }
 }
 
-/** Records the rows of one order in one change, so that its customer gets one e-mail. Returns the outcome of each. */
+/**
+ * Records the rows of one order in one change, so that its customer gets one e-mail. Returns the outcome of
+ * each.
+ */
 async function importRows(
   shop: AppContext,
   order: OrderRecord,
@@ -177,7 +186,10 @@ async function importRows(
   return report(change.shipmentNumber === undefined ? (change.hasLeft ? 'recorded' : 'shipped') : 'added')
 }
 
-/** Ships all that is left of each row's order, or adds the numbers to a shipped one. Returns every row's outcome. */
+/**
+ * Ships all that is left of each row's order, or adds the numbers to a shipped one. Returns every row's
+ * outcome.
+ */
 export async function importTracking(
   shop: AppContext,
   rows: readonly TrackingRow[],

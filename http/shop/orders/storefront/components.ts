@@ -119,7 +119,10 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
   return stale ? notice(i18n.t('order.stale')) : ''
 }
 
-/** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
+/**
+ * Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of
+ * those.
+ */
 function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const { paid, refunded, credited, writtenOff, balance, offset } = getCashLedger(order)
   if (paid === 0 && offset === 0 && sumCredits(order) === 0) return ''
@@ -212,7 +215,10 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
     </ol>`
 }
 
-/** Returns the shipping address and the billing address with their titles, as far as the order has and needs them. */
+/**
+ * Returns the shipping address and the billing address with their titles, as far as the order has and needs
+ * them.
+ */
 export function listAddresses(i18n: I18n, order: OrderRecord) {
   const { contact = {}, requiresShipping } = order
   const shipping = { title: i18n.t('order.for'), lines: recipientLines(i18n, contact) }
@@ -251,7 +257,10 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
   </p>`
 }
 
-/** Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to come. */
+/**
+ * Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to
+ * come.
+ */
 function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const shipments = listShipments(order)
   const rest = listUnshippedLines(withLineMetadata(order))

@@ -58,7 +58,10 @@ import { isResumable } from './unpaid.ts'
 /** Who is looking: the shopper with or without an account, or the holder of a link. */
 type Viewer = 'account' | 'guest' | 'link'
 
-/** How many times the order page polls for a payment before it gives up: five minutes at one poll every 2 seconds. */
+/**
+ * How many times the order page polls for a payment before it gives up: five minutes at one poll every 2
+ * seconds.
+ */
 const paymentPollsMax = 150
 
 function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, paying: number): Html {
@@ -92,7 +95,10 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
     ${registerOffer}`
 }
 
-/** Renders the form that cancels an order. The shopper must first open a `<details>` element, as a confirmation. */
+/**
+ * Renders the form that cancels an order. The shopper must first open a `<details>` element, as a
+ * confirmation.
+ */
 function cancelForm(i18n: I18n, { id, payment, packedAt }: OrderRecord): Html {
   const isRequest = packedAt !== undefined
   const refund = payment === undefined ? '' : i18n.t('order.cancelPaid')
@@ -106,8 +112,8 @@ function cancelForm(i18n: I18n, { id, payment, packedAt }: OrderRecord): Html {
 }
 
 /**
- * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is awaited.
- * Otherwise returns none, because `hx-get` without a trigger would fire on every click.
+ * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is
+ * awaited. Otherwise returns none, because `hx-get` without a trigger would fire on every click.
  */
 function pollingAttributes(shop: AppContext, access: OrderAccess, isNew: boolean, paying: number): Html | '' {
   const { order } = access.found
@@ -136,7 +142,9 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
     </p>`
 }
 
-/** Returns the warning for an order that a stranger may have placed in the account's name, or else nothing. */
+/**
+ * Returns the warning for an order that a stranger may have placed in the account's name, or else nothing.
+ */
 function doubtText(i18n: I18n, order: OrderRecord): string {
   return order.isMatchedByEmail && !isByStaff(order) && isUnpaid(order) ? i18n.t('order.matchedByEmail') : ''
 }
@@ -150,7 +158,8 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   const viewer = owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account'
   const query = context.req.query()
   const wantsConfirmation = query['new'] === 'true'
-  // The number of page loads since returning from the payment page, or 0 if the shopper did not come from there.
+  // The number of page loads since returning from the payment page, or 0 if the shopper did not come from
+  // there.
   const paying = Number(/^\d{1,4}$/.exec(query['paying'] ?? '')?.[0] ?? 0)
   if ('paying' in query && findWayToPay(shop, order) !== null) getPaymentProvider(shop)?.refresh?.(order)
   const shown = { ...access, wantsConfirmation }
@@ -158,7 +167,8 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     link?.scope === 'payment'
       ? []
       : await Promise.all([shopperOrderDocuments.render(shop, shown), shopperOrderBlocks.render(shop, shown)])
-  // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment page shows it.
+  // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment
+  // page shows it.
   const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
   const isNew =
     wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
@@ -298,8 +308,8 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
 }
 
 /**
- * Shows the order. A shopper who returns from payment to `localhost` without a matching session is redirected to
- * `127.0.0.1`, or vice versa, because the two hosts have separate cookies.
+ * Shows the order. A shopper who returns from payment to `localhost` without a matching session is redirected
+ * to `127.0.0.1`, or vice versa, because the two hosts have separate cookies.
  */
 async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit

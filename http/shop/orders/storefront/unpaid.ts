@@ -1,4 +1,7 @@
-/** Offers a shopper the orders that they left unpaid. Only the session finds them, never a typed e-mail address. */
+/**
+ * Offers a shopper the orders that they left unpaid. Only the session finds them, never a typed e-mail
+ * address.
+ */
 
 import { html } from 'hono/html'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
@@ -24,7 +27,10 @@ type Situation = {
 const searchedMax = 10
 const shownMax = 3
 
-/** Returns whether nothing of an order is paid or being paid, so that its shopper can pay or cancel it without harm. */
+/**
+ * Returns whether nothing of an order is paid or being paid, so that its shopper can pay or cancel it without
+ * harm.
+ */
 export function isResumable(order: OrderRecord): boolean {
   const { status, payment, isPaymentProcessing } = order
   return (
@@ -38,7 +44,9 @@ export function isResumable(order: OrderRecord): boolean {
   )
 }
 
-/** Returns the shopper's newest orders that await their first payment, or none if they can't be read in time. */
+/**
+ * Returns the shopper's newest orders that await their first payment, or none if they can't be read in time.
+ */
 export async function listUnpaidOrders({ node }: AppContext, cart: CartView): Promise<OrderRecord[]> {
   if (isGuest(cart.user) && cart.complete && cart.neverOrdered) return []
   const page = await bestEffort(node.orders.list({ user: cart.user, status: 'placed', limit: searchedMax }))
@@ -71,8 +79,8 @@ function noticeHtml(
 }
 
 /**
- * Renders the orders that await an online payment, and those that hold what the cart needs. The buttons need a POST form
- * around them. It asks no voter if there can be no such order.
+ * Renders the orders that await an online payment, and those that hold what the cart needs. The buttons need
+ * a POST form around them. It asks no voter if there can be no such order.
  */
 export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situation: Situation) {
   const { payments, stock } = shop.node

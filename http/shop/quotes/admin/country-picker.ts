@@ -25,13 +25,19 @@ export const countryPickerScript = defineAsset(
 
 const prefix = 'country.'
 
-/** Returns the checked countries. `eu` checks every member state but the shop's own, which has its own checkbox. */
+/**
+ * Returns the checked countries. `eu` checks every member state but the shop's own, which has its own
+ * checkbox.
+ */
 export function readCountries(typed: FormValues, home: string | null): string[] {
   const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
   return [...new Set([...listChecked(typed, prefix), ...eu])].sort()
 }
 
-/** Renders the picker. The member states are always checked one by one, so that each can be unchecked without JavaScript. */
+/**
+ * Renders the picker. The member states are always checked one by one, so that each can be unchecked without
+ * JavaScript.
+ */
 function countryPicker(state: FormState, home: string | null): Html {
   const chosen = new Set(readCountries(state.typed, home))
   const form = { ...state, typed: toChecked([...chosen], prefix) }

@@ -18,7 +18,10 @@ export function fingerprint(rate: object): string {
   return hash('sha256', JSON.stringify(rate)).slice(0, 16)
 }
 
-/** Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path. `findPosition` places a new rate; -1 is the end. */
+/**
+ * Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path.
+ * `findPosition` places a new rate; -1 is the end.
+ */
 export function storeRate<List extends RateList>(
   list: List,
   findPosition: (rates: readonly Rate<List>[], added: Rate<List>) => number = () => -1,
@@ -50,7 +53,10 @@ export function storeRate<List extends RateList>(
   }
 }
 
-/** Replaces the part of the settings that `pick` returns. @throws `invalid-request`, `precondition-failed` */
+/**
+ * Replaces the part of the settings that `pick` returns.
+ * @throws `invalid-request`, `precondition-failed`
+ */
 export async function replacePart<Part extends object>(
   { shop, revision }: AdminVisit & { readonly revision: number },
   pick: (settings: CheckoutSettings) => Part,
@@ -63,7 +69,10 @@ export async function replacePart<Part extends object>(
   })
 }
 
-/** Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is set. */
+/**
+ * Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is
+ * set.
+ */
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''
   const text = tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', {

@@ -1,4 +1,7 @@
-/** The page on which a shop in the EU says whose VAT consumers in other member states pay (Directive 2006/112, article 59c). */
+/**
+ * The page on which a shop in the EU says whose VAT consumers in other member states pay (Directive 2006/112,
+ * article 59c).
+ */
 
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'

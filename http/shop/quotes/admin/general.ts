@@ -42,7 +42,10 @@ function pickGeneral(settings: CheckoutSettings) {
   return general
 }
 
-/** Renders the regions of the chosen country, and suggests its time zones. They only save typing: any IANA name is valid. */
+/**
+ * Renders the regions of the chosen country, and suggests its time zones. They only save typing: any IANA
+ * name is valid.
+ */
 function regionField(form: FormState, name: string): Html {
   const { country = '' } = form.typed
   const zones = isCountry(country) ? (new Intl.Locale('en', { region: country }).getTimeZones() ?? []) : []
@@ -176,7 +179,9 @@ function invoicingHtml({ node }: AppContext): Html {
     <p class="${isAffected ? 'notice warning' : 'muted'}">${eInvoicing} ${siren}</p>`
 }
 
-/** The admin page that edits the general checkout settings. With `?country=`, it has that country's regions. */
+/**
+ * The admin page that edits the general checkout settings. With `?country=`, it has that country's regions.
+ */
 export const generalPages = editPages({
   route: { path, read: 'settings:read', write: 'settings:write' },
   noun: msg('settings'),

@@ -12,7 +12,9 @@ import { countryName, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000
 
-/** Reads a region or postal codes of a country. A hyphen between two codes that are equally long is a range. */
+/**
+ * Reads a region or postal codes of a country. A hyphen between two codes that are equally long is a range.
+ */
 function parsePart(country: string, text: string): Place | null {
   const region = findRegion(country, text)?.code ?? null
   // Some countries number their regions, but a number means a postal code.
@@ -27,7 +29,10 @@ function parsePart(country: string, text: string): Place | null {
   return { country, region: null, postalCodes: hasHyphens ? codes.replaceAll('-', '') : codes }
 }
 
-/** Reads `Alaska`, `27498` or `25980...25999`, which may follow a country and a colon, or else a whole country. */
+/**
+ * Reads `Alaska`, `27498` or `25980...25999`, which may follow a country and a colon, or else a whole
+ * country.
+ */
 function parsePlace(entry: string, countries: readonly string[]): Place | null {
   const findCountry = (name: string): string | undefined =>
     isCountry(name.toUpperCase())
@@ -41,7 +46,10 @@ function parsePlace(entry: string, countries: readonly string[]): Place | null {
   return whole === undefined ? part : { country: whole, region: null, postalCodes: null }
 }
 
-/** Returns a place as staff type and read it. `isImplied` leaves out the country of a region or of postal codes. */
+/**
+ * Returns a place as staff type and read it. `isImplied` leaves out the country of a region or of postal
+ * codes.
+ */
 export function formatPlace({ country, region, postalCodes }: Place, isImplied = false): string {
   const part = postalCodes ?? (region === null ? null : regionName(country, region))
   if (part === null) return countryName(country)

@@ -212,8 +212,8 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
 }
 
 /**
- * Returns the position of a new rate. A tier joins its method, so that adding or deleting one moves no method. A new delivery
- * goes before the pickups, because the first method is preselected.
+ * Returns the position of a new rate. A tier joins its method, so that adding or deleting one moves no
+ * method. A new delivery goes before the pickups, because the first method is preselected.
  */
 function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number {
   const last = rates.findLastIndex(({ name }) => name === added.name)
@@ -221,7 +221,10 @@ function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number 
   return added.pickup ? -1 : rates.findIndex(({ pickup }) => pickup)
 }
 
-/** The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's countries. */
+/**
+ * The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's
+ * countries.
+ */
 const shippingFormPages = editPages({
   route: { ...toRecordPaths(path, 'id'), read: 'settings:read', write: 'settings:write' },
   noun: msg('shipping|rate'),

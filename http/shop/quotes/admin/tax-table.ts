@@ -105,7 +105,9 @@ const importPages = editPages({
   },
 })
 
-/** The admin pages that edit and import all tax rates at once, and delete the imported rates by postal code. */
+/**
+ * The admin pages that edit and import all tax rates at once, and delete the imported rates by postal code.
+ */
 export const taxTablePages = [
   ...tablePages,
   ...importPages,

@@ -253,7 +253,10 @@ function countryView(visit: AdminVisit, message: Content): View {
   return settingsView(title, body)
 }
 
-/** Returns the country in the path. @throws `not-found` */
+/**
+ * Returns the country in the path.
+ * @throws `not-found`
+ */
 function requireCountry({ context }: AdminVisit): string {
   const country = context.req.param('country') ?? ''
   if (country === othersSegment) return otherCountries

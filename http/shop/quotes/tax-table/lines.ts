@@ -46,8 +46,8 @@ export function formatRates(rates: readonly TaxRate[], locale: string): string {
 }
 
 /**
- * Returns the cells of a line, or null if it has too few or too many. Each line has its own delimiter, because rows are pasted
- * below the existing ones.
+ * Returns the cells of a line, or null if it has too few or too many. Each line has its own delimiter,
+ * because rows are pasted below the existing ones.
  */
 export function splitLine(line: string): string[] | null {
   const delimiter = /[\t,;]/.exec(line)?.[0] ?? ','

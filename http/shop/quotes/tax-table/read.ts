@@ -31,7 +31,10 @@ export async function forEachInTurns<Item>(
   }
 }
 
-/** Yields the unchecked rows of a table, the error of each line that has none, and null for a line without content. */
+/**
+ * Yields the unchecked rows of a table, the error of each line that has none, and null for a line without
+ * content.
+ */
 function* readRows(text: string): Generator<Row | string | null> {
   let line = 0
   for (const [, content = ''] of text.replace(/^\uFEFF/, '').matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) {

@@ -29,7 +29,10 @@ const toKind = ({
   firstDay,
 }: Pick<TaxRate, 'country' | 'taxClass' | 'firstDay'>): string => `${country} ${taxClass} ${firstDay}`
 
-/** Returns the stored table without the rates of some countries and classes, and with `added`. @throws `invalid-request` */
+/**
+ * Returns the stored table without the rates of some countries and classes, and with `added`.
+ * @throws `invalid-request`
+ */
 async function rebuild(
   stored: string,
   replaced: ReadonlySet<string>,
@@ -66,8 +69,9 @@ export function pickRates({ taxRates }: CheckoutSettings) {
 }
 
 /**
- * Saves a table. With `revision`, it replaces all editable rates. Without, it is an import, which replaces the rates of the
- * countries, classes and first days that it has, and keeps the merchant's reasons for no tax.
+ * Saves a table. With `revision`, it replaces all editable rates. Without, it is an import, which replaces
+ * the rates of the countries, classes and first days that it has, and keeps the merchant's reasons for no
+ * tax.
  * @param field The field that errors name.
  * @throws `invalid-request`, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
  */

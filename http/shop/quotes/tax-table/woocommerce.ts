@@ -1,6 +1,6 @@
 /**
- * Converts WooCommerce's tax table. There, one rate of each priority applies, and they add up. In Souk, only the most specific
- * rate applies, so each place gets one rate that names the taxes of all priorities.
+ * Converts WooCommerce's tax table. There, one rate of each priority applies, and they add up. In Souk, only
+ * the most specific rate applies, so each place gets one rate that names the taxes of all priorities.
  */
 
 import { otherCountries, rangeMark } from '../../../../node/shop/quotes/places.ts'
@@ -27,7 +27,9 @@ export type Row = {
 /** The most places that one line lists. */
 const placesMax = 10_000
 
-/** Returns whether a line has WooCommerce's columns: those of the priority, compound and shipping are numbers. */
+/**
+ * Returns whether a line has WooCommerce's columns: those of the priority, compound and shipping are numbers.
+ */
 export function isWooCommerceLine(cells: readonly string[]): boolean {
   return (
     /^\d{1,9},[01]?,[01]?$/.test(cells.slice(6, 9).join()) && !/^(?:goods|taxed|untaxed)$/.test(cells[5]!)
@@ -66,7 +68,10 @@ function splitList(cell: string): string[] {
   return entries.length === 0 || entries.includes('*') ? [''] : entries
 }
 
-/** Returns the unchecked rows of a line, one for each of its postal codes and cities. Returns null if those are too many. */
+/**
+ * Returns the unchecked rows of a line, one for each of its postal codes and cities. Returns null if those
+ * are too many.
+ */
 export function readWooCommerceLine(cells: readonly string[], line: number): Row[] | null {
   const [code = '', state = '', postalCodes = '', cityList = '', percent = '', name = ''] = cells
   const [priority, compound, shipping, taxClass = ''] = cells.slice(6)
@@ -108,7 +113,10 @@ export class PriorityIndex {
   /** The priorities that each kind of place has, by country and class. */
   readonly #kinds = new Map<string, Set<number | undefined>>()
 
-  /** Adds a row. Returns false if an earlier one has its place and priority, which WooCommerce would prefer too. */
+  /**
+   * Adds a row. Returns false if an earlier one has its place and priority, which WooCommerce would prefer
+   * too.
+   */
   add(row: Row): boolean {
     const { country, region, postalPrefix, city } = row.rate
     const rows = this.#rows.getOrInsert(toKey(row.rate, country, region, postalPrefix, foldCity(city)), [])

@@ -1,4 +1,7 @@
-/** The stock in the product form. It has the rows of the stock form, so a sale made meanwhile is never overwritten. */
+/**
+ * The stock in the product form. It has the rows of the stock form, so a sale made meanwhile is never
+ * overwritten.
+ */
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
@@ -26,7 +29,10 @@ function mayEdit({ staff }: AdminVisit): boolean {
   return hasPermission(staff, 'catalog:write') && hasPermission(staff, 'stock:write')
 }
 
-/** Returns the stock rows of a submitted product form with their errors, and the changes that they ask for. @throws `invalid-request` */
+/**
+ * Returns the stock rows of a submitted product form with their errors, and the changes that they ask for.
+ * @throws `invalid-request`
+ */
 function readProductStock(visit: AdminVisit, form: FormValues) {
   const own = Object.entries(mayEdit(visit) ? form : {}).filter(([name]) => name.startsWith(prefix))
   const inputs = Object.fromEntries(own.map(([name, value]) => [name.slice(prefix.length), value]))

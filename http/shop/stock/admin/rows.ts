@@ -1,4 +1,7 @@
-/** The rows of the stock form. Each carries the stock that staff saw, so that only edits are saved, by compare-and-set. */
+/**
+ * The rows of the stock form. Each carries the stock that staff saw, so that only edits are saved, by
+ * compare-and-set.
+ */
 
 import { html, raw } from 'hono/html'
 import {
@@ -47,7 +50,10 @@ export function toRow(item: StockItem): StockRow {
   }
 }
 
-/** Returns the rows of a submitted form, and how many of its edits concern variants that were deleted. @throws `invalid-request` */
+/**
+ * Returns the rows of a submitted form, and how many of its edits concern variants that were deleted.
+ * @throws `invalid-request`
+ */
 export function readRows({ node }: AppContext, form: FormValues): { rows: StockRow[]; deletedCount: number } {
   const rows: StockRow[] = []
   let deletedCount = 0
@@ -109,7 +115,10 @@ export function checkRows(given: readonly StockRow[], locale: string) {
   }
 }
 
-/** Returns the row after its stock has changed to `quantity`. It is now relative to that, so saving again overwrites it. */
+/**
+ * Returns the row after its stock has changed to `quantity`. It is now relative to that, so saving again
+ * overwrites it.
+ */
 function withConflict(row: StockRow, quantity: number | null): StockRow {
   const seen = row.item.level
   const level = quantity === null ? null : { quantity, allowsOversell: seen?.allowsOversell ?? false }

@@ -55,7 +55,9 @@ export function rowButtons(): Html {
   return html`<span class="row-buttons"> ${up}${down}${remove} </span>`
 }
 
-/** Renders rows that a script can add to, up to `lengthMax`. The names of their controls end in their index. */
+/**
+ * Renders rows that a script can add to, up to `lengthMax`. The names of their controls end in their index.
+ */
 export function rowList(rows: readonly Html[], lengthMax: number, addLabel: string): Html {
   return html`<ol class="rows plain-list" data-max="${lengthMax}">
       ${rows}
@@ -132,7 +134,9 @@ function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax,
   return rowList(Array.from({ length }, row), rowsMax, t('Add row'))
 }
 
-/** Returns the input of a menu with two levels. A row with a checked box belongs to the last row without one. */
+/**
+ * Returns the input of a menu with two levels. A row with a checked box belongs to the last row without one.
+ */
 export function treeInput(tree: Tree): Input<Item[]> {
   return new Input<Item[]>({
     parts: {},

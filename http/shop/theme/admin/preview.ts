@@ -1,4 +1,6 @@
-/** Shows staff the storefront's shared pages with the unpublished theme. Its links stay within the preview. */
+/**
+ * Shows staff the storefront's shared pages with the unpublished theme. Its links stay within the preview.
+ */
 
 import { html } from 'hono/html'
 import { isSoukError } from '../../../../node/util/errors.ts'
@@ -17,7 +19,10 @@ import { readDraft } from '../draft.ts'
 const previewPath = '/admin/theme/preview'
 const assetsPath = '/admin/theme/assets'
 
-/** The editor frames the preview. Any script of this origin could too, so the preview can neither run nor send anything. */
+/**
+ * The editor frames the preview. Any script of this origin could too, so the preview can neither run nor send
+ * anything.
+ */
 const previewHeaders = {
   'Content-Security-Policy':
     "default-src 'none'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; " +

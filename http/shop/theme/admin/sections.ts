@@ -40,7 +40,10 @@ const homePath = '/admin/home'
 
 const toSectionsPath = (name: string): string => `/admin/theme/pages/${encodeURIComponent(name)}`
 
-/** Returns the page that a request edits, with its sections in the draft. @throws `not-found` */
+/**
+ * Returns the page that a request edits, with its sections in the draft.
+ * @throws `not-found`
+ */
 function loadPage({ shop, context }: AdminVisit) {
   const name = context.req.param('page') ?? null
   const sections = getSections(readDraft(shop).theme, name)
@@ -126,7 +129,10 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
   return attempt(move, (message) => listView(visit, message))
 }
 
-/** Returns the empty section of a form. Its type is in the query, or begins the id of a section that was deleted meanwhile. */
+/**
+ * Returns the empty section of a form. Its type is in the query, or begins the id of a section that was
+ * deleted meanwhile.
+ */
 function createEmpty({ context }: AdminVisit): Section {
   const named = context.req.query('type') ?? context.req.param('id')?.replace(/-\d+$/, '') ?? ''
   return createSection({ type: Object.hasOwn(sectionNames, named) ? (named as 'text') : 'text' })

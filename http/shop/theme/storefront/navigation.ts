@@ -1,4 +1,6 @@
-/** The header's menu and the footer's columns: the merchant's own, or else made of the collections and pages. */
+/**
+ * The header's menu and the footer's columns: the merchant's own, or else made of the collections and pages.
+ */
 
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import type { Link } from '../../../../node/util/theme/sections.ts'
@@ -15,7 +17,10 @@ function tryDecode(segment: string): string {
   return new URLSearchParams(`name=${segment.replaceAll('+', '%2B')}`).get('name') ?? ''
 }
 
-/** Says whether a link leads to a collection that is unpublished, or to a collection or page that does not exist. */
+/**
+ * Says whether a link leads to a collection that is unpublished, or to a collection or page that does not
+ * exist.
+ */
 export function findTarget({ node }: SharedContext, href: string): 'shown' | 'unpublished' | 'missing' {
   const [, kind, segment = ''] = /^\/(collections|pages)\/([^/?#&]+)/.exec(href) ?? []
   const name = tryDecode(segment)
@@ -35,7 +40,10 @@ function listCollectionLinks({ node }: SharedContext): Link[] {
   }))
 }
 
-/** Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the header keeps to one row. */
+/**
+ * Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the
+ * header keeps to one row.
+ */
 export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
   const { i18n } = shop
   const links = listCollectionLinks(shop)
@@ -77,7 +85,10 @@ export function createFooterColumns(shop: SharedContext): { label: string; links
   ].filter(({ links }) => links.length > 0)
 }
 
-/** Leaves out the links to unpublished collections, of which shoppers find no trace, and items that are then empty. */
+/**
+ * Leaves out the links to unpublished collections, of which shoppers find no trace, and items that are then
+ * empty.
+ */
 function hideUnpublished(shop: SharedContext, items: readonly NavigationItem[]): NavigationItem[] {
   const isShown = (href: string): boolean => findTarget(shop, href) !== 'unpublished'
   return items

@@ -34,7 +34,10 @@ function splitHero(sections: readonly Section[]): [hero: Hero | null, rest: Sect
 
 const toImage = (hero: Hero | null) => (hero?.image ? { image: fullImageUrl(hero.image.src) } : {})
 
-/** Renders the home page's sections. If all of its lists have become empty, the newest products stand in for them. */
+/**
+ * Renders the home page's sections. If all of its lists have become empty, the newest products stand in for
+ * them.
+ */
 function homeSections(shop: SharedContext, sections: readonly Section[]): Html[] {
   const shown = renderSections(shop, sections)
   if (!sections.some(isList) || shown.keys().some(isList)) return [...shown.values()]

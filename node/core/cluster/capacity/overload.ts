@@ -4,8 +4,8 @@ import type { MemberRecord } from '../member.ts'
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85
 /**
- * A member counts as overloaded only if the others average this many percentage points less CPU load. Otherwise moving
- * users to them would not help.
+ * A member counts as overloaded only if the others average this many percentage points less CPU load.
+ * Otherwise moving users to them would not help.
  */
 const othersLessPercent = 30
 /** At or below this CPU load, a member that was overloaded may gradually get its share of users back. */
@@ -13,8 +13,8 @@ const calmPercent = 50
 /** How long a member must be continuously overloaded before its share of users is reduced. */
 const overloadedAfterMs = 120_000
 /**
- * How long a member's load must stay low before its weight rises again. Longer than `overloadedAfterMs` (hysteresis), so
- * that fluctuating load does not move users back and forth.
+ * How long a member's load must stay low before its weight rises again. Longer than `overloadedAfterMs`
+ * (hysteresis), so that fluctuating load does not move users back and forth.
  */
 const calmAfterMs = 600_000
 /** Time constant of the exponential moving average of the load. */
@@ -26,7 +26,10 @@ type WatchedMember = {
   readonly id: MemberId
   readonly alive: boolean
   readonly loadPercent: number
-  /** The member's weight: the fraction of its configured capacity that counts when users are placed, from 0.25 to 1. */
+  /**
+   * The member's weight: the fraction of its configured capacity that counts when users are placed, from 0.25
+   * to 1.
+   */
   readonly weight: number
 }
 /** A new weight for a member. */
@@ -34,9 +37,15 @@ export type WeightChange = { readonly id: MemberId; readonly weight: number }
 
 type LoadState = WatchedMember & { readonly average: number; overloadedSinceMs: number; calmSinceMs: number }
 
-/** Decides when to lower and restore an overloaded member's weight. Reacts slowly, because each step moves users. */
+/**
+ * Decides when to lower and restore an overloaded member's weight. Reacts slowly, because each step moves
+ * users.
+ */
 export class OverloadDetector {
-  /** The load state of each live member. `overloadedSinceMs` and `calmSinceMs` are Infinity while they don't apply. */
+  /**
+   * The load state of each live member. `overloadedSinceMs` and `calmSinceMs` are Infinity while they don't
+   * apply.
+   */
   #members: readonly LoadState[] = []
   #sampledAtMs = 0
 
@@ -45,7 +54,9 @@ export class OverloadDetector {
     this.#members = []
   }
 
-  /** Records one load sample per member, about once a second. Returns the weight change that is due, or null. */
+  /**
+   * Records one load sample per member, about once a second. Returns the weight change that is due, or null.
+   */
   sample(members: readonly WatchedMember[], nowMs: number): WeightChange | null {
     const alpha = 1 - Math.exp(-Math.max(0, nowMs - this.#sampledAtMs) / averageOverMs)
     this.#sampledAtMs = nowMs
@@ -73,8 +84,8 @@ export class OverloadDetector {
   }
 
   /**
-   * Returns the weight change that is due, or null. Lowering the weight of the longest-overloaded member comes before
-   * raising any weight.
+   * Returns the weight change that is due, or null. Lowering the weight of the longest-overloaded member
+   * comes before raising any weight.
    */
   #dueChange(nowMs: number): WeightChange | null {
     const findDue = (since: 'overloadedSinceMs' | 'calmSinceMs', afterMs: number): LoadState[] =>

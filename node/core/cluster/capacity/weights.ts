@@ -3,7 +3,10 @@ import { weighMember } from '../commands.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { OverloadDetector, type WeightChange } from './overload.ts'
 
-/** How often the primary samples the members' CPU load. Matches the interval of the heartbeats, which carry it. */
+/**
+ * How often the primary samples the members' CPU load. Matches the interval of the heartbeats, which carry
+ * it.
+ */
 const sampleIntervalMs = 1_000
 
 type WeightControllerOptions = Dependencies<'failureDetector' | 'log' | 'members'>

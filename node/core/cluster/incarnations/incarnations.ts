@@ -22,12 +22,15 @@ type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
 }
 
 /**
- * Rollback detection: keeps nodes with a stale data directory out of the cluster, because they have lost votes, log entries
- * and acknowledged writes.
+ * Rollback detection: keeps nodes with a stale data directory out of the cluster, because they have lost
+ * votes, log entries and acknowledged writes.
  */
 export class IncarnationTracker {
   readonly #options: IncarnationTrackerOptions
-  /** Each peer's last known incarnation (process run). Null if it was only ever seen with a stale data directory. */
+  /**
+   * Each peer's last known incarnation (process run). Null if it was only ever seen with a stale data
+   * directory.
+   */
   readonly #known = new Map<MemberId, KnownIncarnation | null>()
   readonly #unsaved = new Set<MemberId>()
   readonly #connected = new Map<MemberId, PeerIncarnations>()
@@ -42,7 +45,10 @@ export class IncarnationTracker {
     this.#writtenRows = this.#countRows()
   }
 
-  /** Starts the period in which peers can report this node's data directory as stale. Call it once the port is open. */
+  /**
+   * Starts the period in which peers can report this node's data directory as stale. Call it once the port is
+   * open.
+   */
   start(): void {
     const { clock, nodeConfig } = this.#options
     this.#checkAllConnected()
@@ -50,8 +56,9 @@ export class IncarnationTracker {
   }
 
   /**
-   * Whether all other members have accepted this node's handshake, or had the minimum election timeout to reject it. Until
-   * then this node grants no vote and serves no user, because its data directory may be stale.
+   * Whether all other members have accepted this node's handshake, or had the minimum election timeout to
+   * reject it. Until then this node grants no vote and serves no user, because its data directory may be
+   * stale.
    */
   get isVerified(): boolean {
     return this.#isVerified
@@ -85,7 +92,8 @@ export class IncarnationTracker {
     if (hello.knows === null || log.hasIncarnation(hello.knows)) return
     const reason =
       `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ` + remedy
-    // Believe that this node's data directory is stale only if a member says so: a non-member could forge the claim.
+    // Believe that this node's data directory is stale only if a member says so: a non-member could forge the
+    // claim.
     if (shop.members.all().some((member) => member.id === id)) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
@@ -94,8 +102,8 @@ export class IncarnationTracker {
   }
 
   /**
-   * Records a peer's connection. By completing the handshake, the peer confirmed that its data directory was not rolled
-   * back since this node last saw it.
+   * Records a peer's connection. By completing the handshake, the peer confirmed that its data directory was
+   * not rolled back since this node last saw it.
    */
   connected({ id, hello }: PeerInfo): void {
     this.#checkAllConnected()
@@ -108,15 +116,18 @@ export class IncarnationTracker {
   }
 
   /**
-   * Records a peer's incarnation (process run) and its age from a heartbeat. A new incarnation is stored only here, not at
-   * the handshake, so that a node with a stale data directory that stops during the handshake is never recorded.
+   * Records a peer's incarnation (process run) and its age from a heartbeat. A new incarnation is stored only
+   * here, not at the handshake, so that a node with a stale data directory that stops during the handshake is
+   * never recorded.
    */
   onHeartbeat(peer: MemberId, { starts, incarnation, age, isStale }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
     const current = this.#connected.get(peer)
-    // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this node.
+    // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this
+    // node.
     if (known !== null && known.id !== incarnation && current?.incarnation !== incarnation) return
-    // The peer ran from an outdated copy of its data directory. Forget that run, so that its real directory is accepted.
+    // The peer ran from an outdated copy of its data directory. Forget that run, so that its real directory
+    // is accepted.
     if (isStale === true) return this.#remember(peer, current?.before ?? null)
     const isNew = known?.id !== incarnation
     if (isNew || known.age < age)
@@ -124,7 +135,9 @@ export class IncarnationTracker {
     if (isNew) this.#save(false)
   }
 
-  /** Records that the peer has the committed log up to `end` on disk. Its later incarnations must have it too. */
+  /**
+   * Records that the peer has the committed log up to `end` on disk. Its later incarnations must have it too.
+   */
   acknowledged(peer: MemberId, end: LogEnd): void {
     const known = this.#knownIncarnation(peer)
     if (known === null || known.id !== this.#connected.get(peer)?.incarnation) return
@@ -138,9 +151,9 @@ export class IncarnationTracker {
   }
 
   /**
-   * Increments the counter `age` if this node has written to disk since its last heartbeat. Peers remember the counter, so
-   * a lower value later reveals an old copy of the data directory. An idle node writes nothing. Heartbeats carry the new
-   * value once it is durable.
+   * Increments the counter `age` if this node has written to disk since its last heartbeat. Peers remember
+   * the counter, so a lower value later reveals an old copy of the data directory. An idle node writes
+   * nothing. Heartbeats carry the new value once it is durable.
    */
   advanceAge(): void {
     if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
@@ -183,7 +196,8 @@ export class IncarnationTracker {
     stores.log
       .flushed()
       .catch((error: unknown) => logger.error({ reason: String(error) }, 'failed to flush the incarnations'))
-    // Don't count saving the age counters as a write, or two idle nodes would keep raising each other's counter forever.
+    // Don't count saving the age counters as a write, or two idle nodes would keep raising each other's
+    // counter forever.
     this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
   }
 

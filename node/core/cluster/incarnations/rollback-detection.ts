@@ -10,8 +10,8 @@ function isEarlier(one: LogEnd, other: LogEnd): boolean {
 }
 
 /**
- * Returns true if a peer's handshake proves that its data directory is older than in `known`, its last known process run.
- * False is inconclusive: the peer must still check that its own data directory records that run.
+ * Returns true if a peer's handshake proves that its data directory is older than in `known`, its last known
+ * process run. False is inconclusive: the peer must still check that its own data directory records that run.
  */
 export function isRolledBack(known: KnownIncarnation, hello: HandshakeIncarnation): boolean {
   if (hello.incarnation === known.id) return false

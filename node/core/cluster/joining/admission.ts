@@ -25,7 +25,9 @@ type AdmissionOptions = Dependencies<
   | 'transport'
 >
 
-/** Admits new members through the log, serves the member list, and keeps this node's member record up to date. */
+/**
+ * Admits new members through the log, serves the member list, and keeps this node's member record up to date.
+ */
 export class Admission {
   readonly #options: AdmissionOptions
   #isReconciling = false
@@ -39,9 +41,12 @@ export class Admission {
     })
   }
 
-  /** Starts proposing updates whenever this node's addresses, zone or release differ from its member record. */
+  /**
+   * Starts proposing updates whenever this node's addresses, zone or release differ from its member record.
+   */
   start(): void {
-    // Correct this node's member record at once: its zone affects server sets, so a late correction moves more users.
+    // Correct this node's member record at once: its zone affects server sets, so a late correction moves
+    // more users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }
@@ -79,7 +84,10 @@ export class Admission {
         logger.warn(data, 'a flag has no effect, because the cluster has its own value')
   }
 
-  /** Proposes the command that corrects this node's member record and clears `replaceable`. Returns null if none is needed. */
+  /**
+   * Proposes the command that corrects this node's member record and clears `replaceable`. Returns null if
+   * none is needed.
+   */
   #proposeCorrection(own: MemberRecord): Promise<unknown> | null {
     const { log } = this.#options
     const self = describeSelf(this.#options)
@@ -111,8 +119,8 @@ export class Admission {
   }
 
   /**
-   * Admits a node that has the cluster secret, and returns the new member list. The state machine decides, but requests
-   * that are bound to fail are rejected here to keep them out of the log.
+   * Admits a node that has the cluster secret, and returns the new member list. The state machine decides,
+   * but requests that are bound to fail are rejected here to keep them out of the log.
    */
   async admit(from: MemberId, request: { readonly member: MemberJoin }): Promise<MemberList> {
     const { members, log, random, fields, stores } = this.#options
@@ -134,7 +142,10 @@ export class Admission {
     return this.#list()
   }
 
-  /** Rejects a host name that this member can't resolve: the new node would be cut off once its connection drops. */
+  /**
+   * Rejects a host name that this member can't resolve: the new node would be cut off once its connection
+   * drops.
+   */
   async #checkAddress({ p2p }: MemberJoin): Promise<void> {
     const { transport, nodeConfig } = this.#options
     if ((await transport.resolve(p2p)).length > 0) return
@@ -145,7 +156,10 @@ export class Admission {
     )
   }
 
-  /** Throws `conflict` unless the member whose name a joining node wants is marked replaceable and is still down. */
+  /**
+   * Throws `conflict` unless the member whose name a joining node wants is marked replaceable and is still
+   * down.
+   */
   #assertReplaceable(nameOwner: MemberRecord): void {
     const refusal = findNameConflict(nameOwner)
     if (refusal !== null) throw new SoukError('conflict', refusal)

@@ -1,17 +1,19 @@
 /**
- * The bootstrap protocol: empty nodes create exactly one cluster, which prevents split brain. No I/O; `Discovery` drives
- * it.
+ * The bootstrap protocol: empty nodes create exactly one cluster, which prevents split brain. No I/O;
+ * `Discovery` drives it.
  *
  * 1. A node that reaches a member of an existing cluster joins that cluster.
- * 2. A node may bootstrap when every `--join` address has responded, it has met N nodes (`--expect`), and all are empty.
- * One unreachable address blocks it, because the data may be there. A host name can hide a node that is down, so with host
- * names N must be a majority of all nodes.
- * 3. It then needs the consent of all the others. A node consents if it is empty and has met the same nodes. It abandons
+ * 2. A node may bootstrap when every `--join` address has responded, it has met N nodes (`--expect`), and all
+ *    are empty.
+ * One unreachable address blocks it, because the data may be there. A host name can hide a node that is down,
+ * so with host names N must be a majority of all nodes.
+ * 3. It then needs the consent of all the others. A node consents if it is empty and has met the same nodes.
+ *    It abandons
  * its own attempt for a node with a lower id, and refuses a node with a higher id.
  *
- * Of two nodes that have met, at most one bootstraps: each needs the other's consent, which is given only before the
- * giver's own attempt, so each attempt would have to precede the other. No clock is needed. Crashes are safe, because an
- * attempt lives in memory and creating the cluster is a single disk write.
+ * Of two nodes that have met, at most one bootstraps: each needs the other's consent, which is given only
+ * before the giver's own attempt, so each attempt would have to precede the other. No clock is needed.
+ * Crashes are safe, because an attempt lives in memory and creating the cluster is a single disk write.
  */
 
 import type { MemberId } from '../../../util/ids.ts'
@@ -34,7 +36,10 @@ type BootstrapOptions = {
 /** What an empty node should do next. */
 export type BootstrapStep =
   | { readonly kind: 'join'; readonly through: readonly MemberId[] }
-  /** All expected nodes are connected. This node asks `others` for consent, and creates the cluster if all give it. */
+  /**
+   * All expected nodes are connected. This node asks `others` for consent, and creates the cluster if all
+   * give it.
+   */
   | { readonly kind: 'ask'; readonly others: readonly MemberId[]; readonly nodes: readonly MemberId[] }
   /** `reason` is shown to operators. */
   | { readonly kind: 'wait'; readonly reason: string }
@@ -55,7 +60,9 @@ export class Bootstrap {
     this.#dialResults = new Map(dialResults)
   }
 
-  /** Ends bootstrapping because this node is now in a cluster. It refuses all later proposals to create one. */
+  /**
+   * Ends bootstrapping because this node is now in a cluster. It refuses all later proposals to create one.
+   */
   end(): void {
     this.#hasData = true
     this.#attempt = null
@@ -97,8 +104,8 @@ export class Bootstrap {
   }
 
   /**
-   * Starts an attempt to create the cluster, and returns a token for `isCurrent`. Returns null if an attempt is in progress
-   * or this node is in a cluster.
+   * Starts an attempt to create the cluster, and returns a token for `isCurrent`. Returns null if an attempt
+   * is in progress or this node is in a cluster.
    */
   attempt(): object | null {
     if (this.#attempt !== null || this.#hasData) return null
@@ -106,7 +113,10 @@ export class Bootstrap {
     return this.#attempt
   }
 
-  /** Returns whether the attempt to create the cluster is still valid. Consenting to a peer's attempt cancels it. */
+  /**
+   * Returns whether the attempt to create the cluster is still valid. Consenting to a peer's attempt cancels
+   * it.
+   */
   isCurrent(attempt: object): boolean {
     return this.#attempt === attempt
   }
@@ -116,8 +126,8 @@ export class Bootstrap {
   }
 
   /**
-   * Decides on a peer's proposal to create a cluster of `nodes`. `objection` is a module's reason against it. Returns the
-   * reason for refusing, or null to consent, which abandons this node's own attempt.
+   * Decides on a peer's proposal to create a cluster of `nodes`. `objection` is a module's reason against it.
+   * Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
    */
   refusal(from: MemberId, nodes: readonly MemberId[], objection: string | null = null): string | null {
     const { self } = this.#options

@@ -1,8 +1,8 @@
 import type { ClusterStores } from '../members-table.ts'
 
 /**
- * Repairs the inconsistencies that a crash can leave between the three databases. Idempotent. Runs at each start and after
- * the node has created or joined a cluster.
+ * Repairs the inconsistencies that a crash can leave between the three databases. Idempotent. Runs at each
+ * start and after the node has created or joined a cluster.
  */
 export function prepareStores(stores: ClusterStores): void {
   const { log, shop, local } = stores
@@ -13,7 +13,8 @@ export function prepareStores(stores: ClusterStores): void {
   ensureConfig(stores)
   const applied = shop.applied()
   if (!log.covers(applied)) {
-    // The log does not match shop.db: the process died after it installed a snapshot and before it reset the log.
+    // The log does not match shop.db: the process died after it installed a snapshot and before it reset the
+    // log.
     shop.flush()
     log.resetTo(applied.index, applied.term, applied.config)
   } else if (isBehindItsLog(stores)) {
@@ -23,14 +24,18 @@ export function prepareStores(stores: ClusterStores): void {
   }
 }
 
-/** Returns whether there is a log but nothing is applied: the cluster was just created, or shop.db was lost. */
+/**
+ * Returns whether there is a log but nothing is applied: the cluster was just created, or shop.db was lost.
+ */
 function isBehindItsLog({ log, shop }: ClusterStores): boolean {
   const isEmpty = shop.applied().index === 0 && shop.versions.current().version === 0
   const hasLog = log.lastIndex() > 0 || log.snapshotConfig().voters.length > 0
   return shop.replicationMode() === 'broadcast' && isEmpty && hasLog
 }
 
-/** Copies the initial voter list, which is in no log entry, into shop.db, from which the primary announces it. */
+/**
+ * Copies the initial voter list, which is in no log entry, into shop.db, from which the primary announces it.
+ */
 function ensureConfig({ log, shop }: ClusterStores): void {
   const applied = shop.applied()
   const config = log.snapshotConfig()

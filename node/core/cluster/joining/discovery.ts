@@ -10,19 +10,30 @@ import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.
 import { Bootstrap, type DialResult } from './bootstrap.ts'
 import { prepareStores } from './crash-recovery.ts'
 
-/** Mean time between rounds of dialing `--join` while this node has no cluster. Short, because an operator is waiting. */
+/**
+ * Mean time between rounds of dialing `--join` while this node has no cluster. Short, because an operator is
+ * waiting.
+ */
 const searchIntervalMs = 400
 const reconnectIntervalMs = 2_000
-/** The delay between a peer's handshake and dialing the `--join` addresses, so that the peer is connected first. */
+/**
+ * The delay between a peer's handshake and dialing the `--join` addresses, so that the peer is connected
+ * first.
+ */
 const wakeDelayMs = 10
 const dialTimeoutMs = 3_000
 const joinTimeoutMs = 6_000
 const proposalTimeoutMs = 1_500
-/** How long a node waits for a cluster before it first logs a warning. Nodes that start together connect sooner. */
+/**
+ * How long a node waits for a cluster before it first logs a warning. Nodes that start together connect
+ * sooner.
+ */
 const firstWarningAfterMs = 5_000
 const warningIntervalMs = 30_000
 const diskFullRetryDelayMs = 500
-/** A node that reaches no member within this time after its start serves requests from its local data anyway. */
+/**
+ * A node that reaches no member within this time after its start serves requests from its local data anyway.
+ */
 const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
@@ -115,7 +126,8 @@ export class Discovery {
   #round(): void {
     const { random, nodeConfig } = this.#options
     const isEmpty = !this.#hasData
-    // Redial even `--join` entries that led back to this node: a host name may resolve to another node next time.
+    // Redial even `--join` entries that led back to this node: a host name may resolve to another node next
+    // time.
     if (isEmpty || !this.#isConnected())
       for (const entry of this.#addresses.keys()) if (entry !== nodeConfig.p2p) this.#dialAll(entry)
     if (isEmpty) this.#proceed()
@@ -168,7 +180,9 @@ export class Discovery {
     else this.#reportWaiting(step.reason)
   }
 
-  /** Reports at /readyz why this node is still waiting for a cluster, and logs a warning if the wait lasts. */
+  /**
+   * Reports at /readyz why this node is still waiting for a cluster, and logs a warning if the wait lasts.
+   */
   #reportWaiting(reason: string): void {
     this.#reason = reason
     const nowMs = this.#options.clock.monotonicMs()

@@ -3,12 +3,14 @@ import { every } from '../../../util/timing.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 /**
- * A node that other members reject keeps serving users for this long after its last connection to a member. While the
- * cluster secret is rotated, the only member that accepts the node may be restarting.
+ * A node that other members reject keeps serving users for this long after its last connection to a member.
+ * While the cluster secret is rotated, the only member that accepts the node may be restarting.
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000
-/** How long a connection to a member is taken for granted, so that not every request lists the connections. */
+/**
+ * How long a connection to a member is taken for granted, so that not every request lists the connections.
+ */
 const recheckAfterMs = 100
 
 type RejectionMonitorOptions = Dependencies<'transport'> & {

@@ -9,15 +9,16 @@ type TrustedSourcesOptions = Dependencies<'transport'> & {
   /** The known members. Empty before this node has a list. */
   readonly members: () => readonly { readonly id: MemberId }[]
   /**
-   * Whether the peer is at a `--join` address. This node accepts a member list from such a peer, because all members that
-   * it knows may have been replaced while it was down.
+   * Whether the peer is at a `--join` address. This node accepts a member list from such a peer, because all
+   * members that it knows may have been replaced while it was down.
    */
   readonly isTrusted: (peer: MemberId) => boolean
 }
 
 /**
- * Chooses the peers from which this node accepts a member list: known members and nodes at `--join` addresses. Any other
- * holder of the secret could send a forged list whose high version blocks every real one.
+ * Chooses the peers from which this node accepts a member list: known members and nodes at `--join`
+ * addresses. Any other holder of the secret could send a forged list whose high version blocks every real
+ * one.
  */
 export class TrustedSources {
   readonly #options: TrustedSourcesOptions
@@ -27,7 +28,9 @@ export class TrustedSources {
     this.#options = options
   }
 
-  /** Returns the peer to query when `peer` announces a newer list, or null if no connected peer is trusted. */
+  /**
+   * Returns the peer to query when `peer` announces a newer list, or null if no connected peer is trusted.
+   */
   choose(peer: MemberId): MemberId | null {
     const { transport, members, isTrusted } = this.#options
     const known = new Set(members().map(({ id }) => id))

@@ -8,14 +8,20 @@ import type { TimelineFence } from './fencing.ts'
 /** How often a node searches for other live clusters that were restored or recovered from the same data. */
 export const siblingPollIntervalMs = 5_000
 const dialTimeoutMs = 2_000
-/** The maximum number of former members' addresses dialed in one search for a duplicate cluster. They take turns. */
+/**
+ * The maximum number of former members' addresses dialed in one search for a duplicate cluster. They take
+ * turns.
+ */
 const dialsMax = 8
 /**
- * A node of another cluster that was restored from the same data is reported only when seen twice, this far apart. The
- * delay excludes a former member that shuts down as soon as it learns that its cluster was replaced.
+ * A node of another cluster that was restored from the same data is reported only when seen twice, this far
+ * apart. The delay excludes a former member that shuts down as soon as it learns that its cluster was
+ * replaced.
  */
 const confirmationMs = 2_000
-/** A node of another cluster restored from the same data counts as stopped when it is not seen for this long. */
+/**
+ * A node of another cluster restored from the same data counts as stopped when it is not seen for this long.
+ */
 const sightingLifetimeMs = 30_000
 const sightingsMax = 100
 
@@ -26,8 +32,8 @@ type SiblingDetectorOptions = Dependencies<'failureDetector' | 'members' | 'stor
 }
 
 /**
- * Detects split brain between siblings: live clusters that descend from the same origin by restore or recovery. Dials the
- * members of ancestor clusters and shares sightings by heartbeat.
+ * Detects split brain between siblings: live clusters that descend from the same origin by restore or
+ * recovery. Dials the members of ancestor clusters and shares sightings by heartbeat.
  */
 export class SiblingDetector {
   readonly #options: SiblingDetectorOptions
@@ -46,7 +52,10 @@ export class SiblingDetector {
     every(this.#options.clock, siblingPollIntervalMs, () => this.#poll())
   }
 
-  /** Returns up to three nodes of other live clusters with the same origin, such as `n1 at http://10.0.0.1:8080`. */
+  /**
+   * Returns up to three nodes of other live clusters with the same origin, such as
+   * `n1 at http://10.0.0.1:8080`.
+   */
   nodes(): string[] {
     const { members, failureDetector } = this.#options
     const alive = members.list().filter(({ id }) => failureDetector.alive(id))
@@ -54,7 +63,9 @@ export class SiblingDetector {
     return [...new Set(reported)].toSorted().slice(0, siblingNodesMax)
   }
 
-  /** Records the peer if its handshake shows that it is in another cluster that descends from the same data. */
+  /**
+   * Records the peer if its handshake shows that it is in another cluster that descends from the same data.
+   */
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
     if (clusterId === null || clusterId === log.identity().clusterId || this.#options.fence.isCopy()) return
@@ -62,8 +73,8 @@ export class SiblingDetector {
   }
 
   /**
-   * Records a running node of another cluster with the same origin. `key` identifies the node, and `description` is for the
-   * operator.
+   * Records a running node of another cluster with the same origin. `key` identifies the node, and
+   * `description` is for the operator.
    */
   observe(key: string, description: string): void {
     const nowMs = this.#options.clock.monotonicMs()
@@ -83,8 +94,8 @@ export class SiblingDetector {
   }
 
   /**
-   * Returns the addresses where the clusters from before a restore or recovery may still run, except those of current
-   * members.
+   * Returns the addresses where the clusters from before a restore or recovery may still run, except those of
+   * current members.
    */
   #addresses(): string[] {
     const { stores, members, nodeConfig, fence } = this.#options
@@ -113,8 +124,8 @@ export class SiblingDetector {
   }
 
   /**
-   * Records a former member that is still running at `address` with another cluster secret. It sends no handshake, but the
-   * refused connection has authenticated its id.
+   * Records a former member that is still running at `address` with another cluster secret. It sends no
+   * handshake, but the refused connection has authenticated its id.
    */
   #observeRefusal(address: string): void {
     const { clock, stores, transport, members } = this.#options

@@ -5,8 +5,8 @@ import type { Meta } from '../../sqlite/meta.ts'
 import type { Timeline } from './timeline.ts'
 
 /**
- * The maximum number of members remembered from before a restore or recovery. Each is dialed for as long as the shop runs,
- * to detect that the old cluster is still up.
+ * The maximum number of members remembered from before a restore or recovery. Each is dialed for as long as
+ * the shop runs, to detect that the old cluster is still up.
  */
 const formerMembersMax = 30
 
@@ -15,7 +15,10 @@ export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameS
 /** A member of the cluster as it was before a restore or recovery, and the address at which it listened. */
 export type FormerMember = z.infer<typeof formerMemberSchema>
 
-/** Stores the timelines in table `meta`. Only a restore or recovery writes them; other members get them by snapshot. */
+/**
+ * Stores the timelines in table `meta`. Only a restore or recovery writes them; other members get them by
+ * snapshot.
+ */
 export class TimelineTable {
   readonly #meta: Meta
 
@@ -33,7 +36,10 @@ export class TimelineTable {
     return this.all<Stored>().at(-1) ?? null
   }
 
-  /** Returns the id of the shop's first cluster, which all its timelines share. Null before the node is in a cluster. */
+  /**
+   * Returns the id of the shop's first cluster, which all its timelines share. Null before the node is in a
+   * cluster.
+   */
   origin(): ClusterId | null {
     return this.all()[0]?.parent ?? this.#meta.clusterId()
   }

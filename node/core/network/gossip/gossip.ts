@@ -19,8 +19,8 @@ import { gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
 import type { GossipTrafficCounter } from './traffic.ts'
 
 /**
- * The limit of gossipsub's inbound and outbound buffers. It is large because one response to a request for missed messages
- * (IWANT) can carry many catalog versions during an import.
+ * The limit of gossipsub's inbound and outbound buffers. It is large because one response to a request for
+ * missed messages (IWANT) can carry many catalog versions during an import.
  */
 const gossipBufferBytesMax = 32 * 1024 * 1024
 /** A peer's gossipsub score drops by this much per invalid message. At -80, gossipsub ignores the peer. */
@@ -29,8 +29,8 @@ const rejectionWeight = 10
 const rejectionTtlMs = 60_000
 
 /**
- * Scores peers by their rejected messages. Gossipsub's topic scores can't be used: they need the topic names at startup,
- * when the cluster id may be unknown.
+ * Scores peers by their rejected messages. Gossipsub's topic scores can't be used: they need the topic names
+ * at startup, when the cluster id may be unknown.
  */
 export class RejectionScorer {
   readonly #clock: Clock
@@ -45,7 +45,9 @@ export class RejectionScorer {
     this.#counts.set(id, { count: this.#recent(id) + 1, lastMs: this.#clock.monotonicMs() })
   }
 
-  /** Returns the application-specific part of the peer's gossipsub score (parameter P5 of the specification). */
+  /**
+   * Returns the application-specific part of the peer's gossipsub score (parameter P5 of the specification).
+   */
   score(id: string): number {
     return -rejectionWeight * this.#recent(id)
   }
@@ -61,7 +63,10 @@ export class RejectionScorer {
 
 const pruneBackoffMs = 5_000
 
-/** Returns the libp2p service factory for gossipsub. `topics` are full topic names, or null before the node joins. */
+/**
+ * Returns the libp2p service factory for gossipsub. `topics` are full topic names, or null before the node
+ * joins.
+ */
 export function gossipService(
   rejections: RejectionScorer,
   traffic: GossipTrafficCounter,
@@ -72,28 +77,32 @@ export function gossipService(
     globalSignaturePolicy: 'StrictSign',
     allowPublishToZeroTopicPeers: true,
     emitSelf: false,
-    // Detect duplicates by signature, so that each copy is not verified again. Only verified messages are cached.
+    // Detect duplicates by signature, so that each copy is not verified again. Only verified messages are
+    // cached.
     fastMsgIdFn: ({ signature }) => Buffer.from(signature ?? []).toString('latin1'),
     fallbackToFloodsub: false,
-    // Each node forwards gossip to about 3 peers. That suffices in a fully connected cluster, and at 25 nodes a message
-    // arrives with 2 duplicates instead of 7.
+    // Each node forwards gossip to about 3 peers. That suffices in a fully connected cluster, and at 25 nodes
+    // a message arrives with 2 duplicates instead of 7.
     D: 3,
     Dlo: 2,
     Dhi: 5,
     Dout: 1,
     Dscore: 2,
     floodPublish: false,
-    // Let a member that was dropped from the gossip mesh while it was paused rejoin soon (the default is one minute).
+    // Let a member that was dropped from the gossip mesh while it was paused rejoin soon (the default is one
+    // minute).
     pruneBackoff: pruneBackoffMs,
     scoreParams: {
-      // Don't penalize peers that share an IP address. Otherwise 15 nodes on one host would receive no messages.
+      // Don't penalize peers that share an IP address. Otherwise 15 nodes on one host would receive no
+      // messages.
       IPColocationFactorWeight: 0,
       appSpecificScore: (id) => rejections.score(id),
       appSpecificWeight: 1,
-      // Disable the penalty for missed gossip deadlines: it would mute a paused or overloaded member for 30 s after it
-      // recovers. The handshake already excludes untrusted peers.
+      // Disable the penalty for missed gossip deadlines: it would mute a paused or overloaded member for 30 s
+      // after it recovers. The handshake already excludes untrusted peers.
       behaviourPenaltyWeight: 0,
-      // Run gossipsub's score decay timer rarely (the default is every second). Souk's scoring does not rely on it.
+      // Run gossipsub's score decay timer rarely (the default is every second). Souk's scoring does not rely
+      // on it.
       decayInterval: rejectionTtlMs,
     },
     ...(topics === null ? {} : { allowedTopics: [...topics] }),
@@ -160,8 +169,8 @@ export class Gossip {
     }
     const publisher = pubsub as unknown as Publisher
     const published = publisher
-      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet. Heartbeats
-      // use only the mesh, because a lost heartbeat is soon followed by the next.
+      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet.
+      // Heartbeats use only the mesh, because a lost heartbeat is soon followed by the next.
       .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'heartbeat' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),

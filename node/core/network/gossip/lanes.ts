@@ -3,16 +3,15 @@ import { encodeFrame } from '../frames.ts'
 import type { PeerTable } from '../peer-table.ts'
 
 /**
- * The largest gossip message that is sent directly to each peer. A heartbeat fits. Larger messages use gossipsub, so that
- * the author need not upload a copy per member.
+ * The largest gossip message that is sent directly to each peer. A heartbeat fits. Larger messages use
+ * gossipsub, so that the author need not upload a copy per member.
  */
 const laneGossipSizeBytesMax = 4 * 1024
 
 /**
- * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids gossipsub's signing,
- * verification and duplicates.
- * Returns false and sends nothing if gossipsub is needed: for `isGossipsubOnly` topics, large messages, or recipients
- * without an open lane (`unconnected`).
+ * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids
+ * gossipsub's signing, verification and duplicates. Returns false and sends nothing if gossipsub is needed:
+ * for `isGossipsubOnly` topics, large messages, or recipients without an open lane (`unconnected`).
  */
 export function publishOnLanes(
   table: PeerTable,

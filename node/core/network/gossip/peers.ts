@@ -9,12 +9,14 @@ import {
 
 type Registrar = GossipSubComponents['registrar']
 
-/** Resolves when the connection's handshake completes. Rejects if the peer is unauthenticated or disconnects. */
+/**
+ * Resolves when the connection's handshake completes. Rejects if the peer is unauthenticated or disconnects.
+ */
 export type HandshakeGate = (connection: Connection) => Promise<void>
 
 /**
- * Shows gossipsub only the peers that completed the handshake, by wrapping libp2p's registrar. Otherwise gossipsub would
- * send the cluster's topic names to unauthenticated peers.
+ * Shows gossipsub only the peers that completed the handshake, by wrapping libp2p's registrar. Otherwise
+ * gossipsub would send the cluster's topic names to unauthenticated peers.
  */
 export class GossipPeerFilter {
   readonly #gate: HandshakeGate
@@ -45,7 +47,8 @@ export class GossipPeerFilter {
 
   #registrar(registrar: Registrar): Registrar {
     const own: Partial<Registrar> = {
-      // Wrap each handler by hand. libp2p's stream middleware (up to 3.3.11) re-registers it for every stream.
+      // Wrap each handler by hand. libp2p's stream middleware (up to 3.3.11) re-registers it for every
+      // stream.
       handle: (protocol, handler, options) => registrar.handle(protocol, this.#gated(handler), options),
       register: (_protocol, topology) => {
         this.#topology = topology

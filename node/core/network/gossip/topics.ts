@@ -13,7 +13,10 @@ export function topicName(cluster: ClusterId, topic: string): string {
   return `souk/${cluster}/${topic}`
 }
 
-/** Validates a JSON-decoded message against its topic's schema, runs the topic's handler and returns the verdict. */
+/**
+ * Validates a JSON-decoded message against its topic's schema, runs the topic's handler and returns the
+ * verdict.
+ */
 export function validateGossip(
   topic: string,
   message: unknown,

@@ -17,7 +17,10 @@ export class GossipTrafficCounter {
   sentBytes = 0
   receivedBytes = 0
 
-  /** Returns a `metricsRegister` for gossipsub that records its two byte counters and discards all other metrics. */
+  /**
+   * Returns a `metricsRegister` for gossipsub that records its two byte counters and discards all other
+   * metrics.
+   */
   register(): Register {
     const counting: { readonly [name: string]: (bytes: number) => void } = {
       gossipsub_rpc_sent_bytes_total: (bytes) => (this.sentBytes += bytes),

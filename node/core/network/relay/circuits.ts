@@ -1,6 +1,6 @@
 /**
- * Circuits: connections between two members that a third member relays. Both ends run the ordinary handshake over a circuit, so
- * it is one more connection in the peer table. The relay keeps no state.
+ * Circuits: connections between two members that a third member relays. Both ends run the ordinary handshake
+ * over a circuit, so it is one more connection in the peer table. The relay keeps no state.
  */
 
 import type { MemberId } from '../../../util/ids.ts'
@@ -29,7 +29,10 @@ type CircuitsOptions = {
   readonly isLinkUp: (peer: MemberId) => boolean
 }
 
-/** Opens and accepts this node's circuits (connections relayed by a third member), and relays those of other members. */
+/**
+ * Opens and accepts this node's circuits (connections relayed by a third member), and relays those of other
+ * members.
+ */
 export class Circuits {
   readonly #options: CircuitsOptions
   readonly #circuits = new Map<string, Circuit>()
@@ -44,7 +47,9 @@ export class Circuits {
     return [...this.#circuits.values()]
   }
 
-  /** Opens a connection to `peer` that is relayed by member `relay`. It closes if `relay` can't reach `peer`. */
+  /**
+   * Opens a connection to `peer` that is relayed by member `relay`. It closes if `relay` can't reach `peer`.
+   */
   open(peer: MemberId, relay: MemberId): void {
     const { selfId, table } = this.#options
     this.#openedCount += 1
@@ -59,7 +64,8 @@ export class Circuits {
     if (frame.to === selfId) {
       if (!isAllowed || !this.#deliver(link, frame)) this.#reset(link, frame)
     } else if (frame.from === link.peer) {
-      // Forward only frames that come directly from their author. This authenticates the sender and allows only one relay.
+      // Forward only frames that come directly from their author. This authenticates the sender and allows
+      // only one relay.
       if (!isAllowed || !isMember(frame.to) || !this.#forward(link.lane, frame)) this.#reset(link, frame)
     }
   }
@@ -75,7 +81,9 @@ export class Circuits {
     return true
   }
 
-  /** Delivers a frame to the relayed connection that it names. Returns false if there is no such connection. */
+  /**
+   * Delivers a frame to the relayed connection that it names. Returns false if there is no such connection.
+   */
   #deliver(link: Link, { from, circuit: id, payload }: RelayFrame): boolean {
     const parsed = payload === null ? null : parseFrameValue(payload)
     const isProof = parsed?.ok === true && parsed.frame.kind === 'proof'
@@ -83,8 +91,8 @@ export class Circuits {
     const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
     if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
     if (parsed === null) this.#remove(id)
-    // The direct link has recovered, so close this relayed connection during its handshake. If it opened, requests would be
-    // sent over it, and closing it later would fail them.
+    // The direct link has recovered, so close this relayed connection during its handshake. If it opened,
+    // requests would be sent over it, and closing it later would fail them.
     else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
     else {
       circuit.connection.markActive()
@@ -93,7 +101,10 @@ export class Circuits {
     return true
   }
 
-  /** Tells a frame's sender that the relayed connection is closed, unless the frame itself says so (null payload). */
+  /**
+   * Tells a frame's sender that the relayed connection is closed, unless the frame itself says so (null
+   * payload).
+   */
   #reset(link: Link, { from, to, circuit, payload }: RelayFrame): void {
     if (payload !== null) link.send({ kind: 'relay', from: to, to: from, circuit, payload: null })
   }
@@ -118,7 +129,8 @@ export class Circuits {
     return {
       send: (frame) => this.#send(circuit, lane, frame),
       flush: () => this.#options.table.directLink(circuit.relay, lane)?.flush(),
-      // Does nothing: a relayed connection has no frame size limit of its own. The connection to the relay has one.
+      // Does nothing: a relayed connection has no frame size limit of its own. The connection to the relay
+      // has one.
       trusted: () => undefined,
       close: () => this.#close(circuit.id),
     }

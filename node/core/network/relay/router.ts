@@ -1,6 +1,7 @@
 /**
- * Masks partial network partitions: detects that the direct link to a member has failed, and keeps a circuit through a third member
- * open until the link is back (Alfatafta et al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", 2020).
+ * Masks partial network partitions: detects that the direct link to a member has failed, and keeps a circuit
+ * through a third member open until the link is back (Alfatafta et al., "Toward a Generic Fault Tolerance
+ * Technique for Partial Network Partitioning", 2020).
  */
 
 import type { CancelTimer } from '../../../util/clock.ts'
@@ -13,20 +14,29 @@ import type { PeerTable } from '../peer-table.ts'
 import { Circuits, type Circuit } from './circuits.ts'
 
 /**
- * The interval between liveness checks of all links. Idle time is counted in these ticks, not in wall time, so that a stall
- * of this process is not blamed on its peers.
+ * The interval between liveness checks of all links. Idle time is counted in these ticks, not in wall time,
+ * so that a stall of this process is not blamed on its peers.
  */
 const tickMs = 500
 /**
- * With more members than this, the interval between link checks grows in proportion to the cluster size. The heartbeat
- * interval grows too, so an unchanged check would mistake healthy links for idle ones and ping them.
+ * With more members than this, the interval between link checks grows in proportion to the cluster size. The
+ * heartbeat interval grows too, so an unchanged check would mistake healthy links for idle ones and ping
+ * them.
  */
 const membersAtFullRate = 10
-/** The number of checks between keepalives on a connection that this node does not send on. It matches the heartbeat interval. */
+/**
+ * The number of checks between keepalives on a connection that this node does not send on. It matches the
+ * heartbeat interval.
+ */
 const keepaliveTicks = 2
-/** A link counts as failed after this many checks without data, so a write can be relayed before it times out. */
+/**
+ * A link counts as failed after this many checks without data, so a write can be relayed before it times out.
+ */
 const failAfterTicks = 5
-/** How long a relayed connection stays open after the direct link recovers, so that in-flight requests can finish. */
+/**
+ * How long a relayed connection stays open after the direct link recovers, so that in-flight requests can
+ * finish.
+ */
 const lingerTicks = 4
 
 /** The state of the direct link to one member. */
@@ -109,7 +119,8 @@ export class Router {
     // A link that just went down counts as failed at once. A new link has `failAfterTicks` checks to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
-    // This node sends on the newest connection. The peer may send on another, where its ping would wait behind its data.
+    // This node sends on the newest connection. The peer may send on another, where its ping would wait
+    // behind its data.
     if (route.upTicks % keepaliveTicks === 0)
       for (const { links } of direct.slice(0, -1)) links.get('main')?.send({ kind: 'pong' })
   }
@@ -118,7 +129,8 @@ export class Router {
     const { peer } = connection
     if (!pollLiveness(connection) || !this.#canRelay(relay)) return connection.close('the route has failed')
     const upTicks = this.#routes.get(peer)?.upTicks ?? 0
-    // Only the opener closes a relayed connection, because the direct link may have recovered in one direction only.
+    // Only the opener closes a relayed connection, because the direct link may have recovered in one
+    // direction only.
     if (isOutbound && upTicks >= lingerTicks) return connection.close('the direct link is back')
     if (!connection.open || upTicks > 0) return
     // The peer responds via the relay, so the direct connections are dead. Closing them triggers a reconnect.
@@ -135,17 +147,21 @@ export class Router {
       ([id, { unreachable }]) => this.#canRelay(id) && !unreachable.includes(peer),
     )
     const [relay] = relays[route.attempts % Math.max(1, relays.length)] ?? []
-    // Don't open a relayed connection to a peer whose handshake was rejected, because it would be rejected again.
+    // Don't open a relayed connection to a peer whose handshake was rejected, because it would be rejected
+    // again.
     if (relay === undefined || this.#table.refusals().has(peer)) return
     route.attempts += 1
     this.#circuits.open(peer, relay)
   }
 }
 
-/** Runs one liveness check: increments `idleTicks`, pings if due, and returns whether the connection is alive. */
+/**
+ * Runs one liveness check: increments `idleTicks`, pings if due, and returns whether the connection is alive.
+ */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
-  // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout covers that.
+  // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout
+  // covers that.
   if (connection.relay === null && link?.hasProof !== true) return true
   connection.idleTicks += 1
   if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })

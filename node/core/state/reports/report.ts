@@ -10,20 +10,24 @@ export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>
 export type Steps<Result> = Generator<void, Result, boolean>
 
 /**
- * A read of `shop.db` that may be too slow for the event loop. A file exports at most one. A worker thread loads that file,
- * so it should import little.
+ * A read of `shop.db` that may be too slow for the event loop. A file exports at most one. A worker thread
+ * loads that file, so it should import little.
  */
 export type Report<Request, Result> = {
   /** The `import.meta.url` of the file that exports the report. */
   readonly url: string
   /**
-   * Each step is one read transaction, and should take at most tens of milliseconds, because checkpoints and other reports
-   * wait for it. A later step may see newer rows. The request and the result must be plain data.
+   * Each step is one read transaction, and should take at most tens of milliseconds, because checkpoints and
+   * other reports wait for it. A later step may see newer rows. The request and the result must be plain
+   * data.
    */
   read(reader: Reader, request: Request): Steps<Result>
 }
 
-/** Runs the steps of reports: on a thread, or inline for an in-memory database. Only one step may run at a time. */
+/**
+ * Runs the steps of reports: on a thread, or inline for an in-memory database. Only one step may run at a
+ * time.
+ */
 export type StepExecutor = {
   /** Runs the next step of the run `id`, which begins with its first step. */
   step<Request, Result>(

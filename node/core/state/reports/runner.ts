@@ -20,7 +20,10 @@ type Options = {
   readonly shop: Pick<ShopDatabase, 'reportSteps' | 'exclusively' | 'replaced' | 'isClosed'>
 }
 
-/** Runs reports on this node's rows, off the event loop. To run one on a voter, call it from a query's handler. */
+/**
+ * Runs reports on this node's rows, off the event loop. To run one on a voter, call it from a query's
+ * handler.
+ */
 export class ReportRunner {
   readonly #options: Options
   #lastId = 0
@@ -35,7 +38,8 @@ export class ReportRunner {
 
   /**
    * Runs a report. It sees at least what was applied before this call.
-   * @throws `overloaded` if too many are running, on timeout, or if a snapshot replaces the rows; the report's own errors.
+   * @throws `overloaded` if too many are running, on timeout, or if a snapshot replaces the rows; the
+   * report's own errors.
    */
   async run<Request, Result>(report: Report<Request, Result>, request: NoInfer<Request>): Promise<Result> {
     if (this.#running >= reportsMax) throw overloaded('too many reports and searches are running')

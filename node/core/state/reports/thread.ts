@@ -15,7 +15,10 @@ export type ThreadRequest = StepRequest | { readonly end: number }
 /** The outcome of a step, or the corruption that it found. */
 export type StepResponse = { readonly step: IteratorResult<void, unknown> } | { readonly corruption: string }
 
-/** Runs steps on a worker thread, which starts with the first step. The thread has the file open only during a step. */
+/**
+ * Runs steps on a worker thread, which starts with the first step. The thread has the file open only during a
+ * step.
+ */
 export class ReportThread implements StepExecutor {
   readonly #connection: Connection
   #thread: Thread<ThreadRequest, StepResponse> | null = null
@@ -30,7 +33,8 @@ export class ReportThread implements StepExecutor {
     request: Request,
     isOverdue: boolean,
   ) {
-    // The thread opens the file by its path, so the path must refer to this database before and after the step.
+    // The thread opens the file by its path, so the path must refer to this database before and after the
+    // step.
     this.#connection.verifyFiles()
     const thread = (this.#thread ??= new Thread(new URL('./worker.ts', import.meta.url), {
       workerData: this.#connection.file,

@@ -1,4 +1,6 @@
-/** The worker thread that runs reports. It keeps its normal priority, because a person waits for the result. */
+/**
+ * The worker thread that runs reports. It keeps its normal priority, because a person waits for the result.
+ */
 
 import { workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'

@@ -49,7 +49,8 @@ async function findDamage(job: IntegrityJob): Promise<string | null> {
     return await check(database, job)
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
-    // "malformed JSON" also means corruption: SQLite throws it when an index on `json_extract` reads a damaged row.
+    // "malformed JSON" also means corruption: SQLite throws it when an index on `json_extract` reads a
+    // damaged row.
     if (/^SQLITE_(CORRUPT|NOTADB)/.test(code) || message === 'malformed JSON') return `damaged (${message})`
     throw new Error(`${job.file}: ${message}`, { cause: error })
   }

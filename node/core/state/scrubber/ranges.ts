@@ -1,6 +1,6 @@
 /**
- * Hashes the replicated tables of `shop.db` in bounded ranges. Tables are discovered from the schema, so new ones are
- * covered automatically.
+ * Hashes the replicated tables of `shop.db` in bounded ranges. Tables are discovered from the schema, so new
+ * ones are covered automatically.
  */
 
 import { hash } from 'node:crypto'
@@ -17,7 +17,10 @@ export type RowKey = (string | number)[]
 /** A range's digest. `next` is the key after which the next range starts, or null at the end of the table. */
 export type RowRange = { readonly digest: Digest; readonly next: RowKey | null }
 
-/** Most rows and bytes in one hashed range, about 2 ms of work if they are cached. A larger row forms a range by itself. */
+/**
+ * Most rows and bytes in one hashed range, about 2 ms of work if they are cached. A larger row forms a range
+ * by itself.
+ */
 const rowsMax = 256
 const sizeBytesMax = 256 * 1024
 /** Rows that one step of a prefetch reads. */
@@ -27,7 +30,9 @@ type Row = { [column: string]: string | number }
 type Column = { name: string; pk: number }
 type Table = { readonly columns: readonly string[]; readonly keys: readonly string[] }
 
-/** Computes digests of ranges of rows, which are equal at all nodes that have applied the same log entries. */
+/**
+ * Computes digests of ranges of rows, which are equal at all nodes that have applied the same log entries.
+ */
 export class RowRanges {
   readonly #connection: Connection
   readonly #skippedTables: readonly string[]
@@ -47,7 +52,10 @@ export class RowRanges {
     return [...this.#readSchema().keys()]
   }
 
-  /** Returns the number of the file's migrations. After a downgrade it exceeds this release's, and rows have extra columns. */
+  /**
+   * Returns the number of the file's migrations. After a downgrade it exceeds this release's, and rows have
+   * extra columns.
+   */
   format(): number {
     return countMigrations(this.#connection)
   }
@@ -90,7 +98,10 @@ export class RowRanges {
     }
   }
 
-  /** Returns the SQL for a row's size, for its key, and for the rows after a key. `from` takes that key and a limit. */
+  /**
+   * Returns the SQL for a row's size, for its key, and for the rows after a key. `from` takes that key and a
+   * limit.
+   */
   #buildQuery(
     name: string,
     after: RowKey | null,

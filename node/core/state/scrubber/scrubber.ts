@@ -1,7 +1,7 @@
 /**
- * Detects silent corruption in `shop.db` by comparing all replicated rows with the voters', one range at a time. A node
- * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
- * result.
+ * Detects silent corruption in `shop.db` by comparing all replicated rows with the voters', one range at a
+ * time. A node that disagrees with the majority stops serving its rows until a snapshot replaces them. Each
+ * node acts only on its own result.
  */
 
 import type { Environment } from '../../../util/environment.ts'
@@ -24,11 +24,13 @@ const pollIntervalMs = 1_000
 const retryDelayMs = 5_000
 /** Minimum pause between two passes. */
 export const scrubIntervalMs = 60_000
-/** The pause between scrubber passes is at least this multiple of the last one's duration, to bound the load. */
+/**
+ * The pause between scrubber passes is at least this multiple of the last one's duration, to bound the load.
+ */
 const pauseFactor = 4
 /**
- * Minimum time between two replacements of corrupt rows by a snapshot. Corruption that returns sooner came with the
- * snapshot or from a failing disk, so another replacement would not help.
+ * Minimum time between two replacements of corrupt rows by a snapshot. Corruption that returns sooner came
+ * with the snapshot or from a failing disk, so another replacement would not help.
  */
 const repairCooldownMs = 30 * 60_000
 /** Pause before each range of rows is compared, which limits the scrubber to about 5,000 rows a second. */
@@ -46,14 +48,16 @@ type ScrubberOptions = Environment & {
   draining: { acceptsUsers(member: MemberId): boolean }
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
-  /** Callbacks that report corrupt rows to the catalog module, which repairs them if this node is a non-voter. */
+  /**
+   * Callbacks that report corrupt rows to the catalog module, which repairs them if this node is a non-voter.
+   */
   catalogHooks: CatalogHooks
   fatal: (error: unknown) => void
 }
 
 /**
- * Periodically compares this node's rows in `shop.db` with the voters' to find corruption, and answers the comparison
- * requests of other members.
+ * Periodically compares this node's rows in `shop.db` with the voters' to find corruption, and answers the
+ * comparison requests of other members.
  */
 export class Scrubber {
   readonly #options: ScrubberOptions
@@ -61,7 +65,10 @@ export class Scrubber {
   #isRunning = false
   /** Start time of the latest pass over all rows that found no corruption. */
   #verifiedAtMs = Number.NEGATIVE_INFINITY
-  /** Another voter will copy this node's rows once a scrubber pass that starts after this time finds them intact. */
+  /**
+   * Another voter will copy this node's rows once a scrubber pass that starts after this time finds them
+   * intact.
+   */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
   /** The checks whose last run found corruption that could not be repaired. */
@@ -92,8 +99,8 @@ export class Scrubber {
   }
 
   /**
-   * Requests a snapshot to replace a `shop.db` that failed the integrity check. Resolves to false, and keeps serving, if no
-   * other member is primary or the file was already replaced recently.
+   * Requests a snapshot to replace a `shop.db` that failed the integrity check. Resolves to false, and keeps
+   * serving, if no other member is primary or the file was already replaced recently.
    */
   async replaceDamagedFile(reason: string): Promise<boolean> {
     const { clock, raftDriver } = this.#options
@@ -116,8 +123,8 @@ export class Scrubber {
   }
 
   /**
-   * Returns whether this node is a voter or learner in a cluster with fewer than three voters, where no majority of other
-   * voters can prove its rows corrupt.
+   * Returns whether this node is a voter or learner in a cluster with fewer than three voters, where no
+   * majority of other voters can prove its rows corrupt.
    */
   lacksWitnesses(): boolean {
     const { primaryTracker } = this.#options
@@ -130,8 +137,9 @@ export class Scrubber {
   }
 
   /**
-   * Transfers the primary role if this node has it, and resolves to whether another member is primary. Only then may this
-   * node halt; otherwise all voters could halt at once, leaving none to accept writes or send a snapshot.
+   * Transfers the primary role if this node has it, and resolves to whether another member is primary. Only
+   * then may this node halt; otherwise all voters could halt at once, leaving none to accept writes or send a
+   * snapshot.
    */
   async #yieldPrimaryRole(): Promise<boolean> {
     const { clock, raftDriver, draining, failureDetector, selfId, primaryTracker } = this.#options
@@ -204,7 +212,10 @@ export class Scrubber {
     return isDisputed ? 'damaged' : 'clean'
   }
 
-  /** Compares one range with the voters. Returns null if no majority responds or scrubbing is no longer possible. */
+  /**
+   * Compares one range with the voters. Returns null if no majority responds or scrubbing is no longer
+   * possible.
+   */
   async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
     const { clock, random, selfId, shop, primaryTracker } = this.#options
     const rounds: Round[] = []
@@ -222,7 +233,8 @@ export class Scrubber {
       if (clock.isStopped || !isMajority(ids, (id) => voters.get(id) !== null)) return null
       rounds.push({ own, voters })
       const verdict = evaluateRange(rounds)
-      // Before declaring the range corrupt, hash it again: a snapshot may have replaced the rows in the meantime.
+      // Before declaring the range corrupt, hash it again: a snapshot may have replaced the rows in the
+      // meantime.
       if (verdict === 'outvoted' && this.#sample(request)?.digest !== digest) return null
       if (verdict === 'confirmed' || verdict === 'outvoted' || rounds.length === roundsMax)
         return { verdict, next }
@@ -238,8 +250,8 @@ export class Scrubber {
   }
 
   /**
-   * Returns this node's digest of a range of rows. A voter that halted for corruption responds too, because its intact
-   * ranges may be needed for a majority against a second corrupt voter.
+   * Returns this node's digest of a range of rows. A voter that halted for corruption responds too, because
+   * its intact ranges may be needed for a majority against a second corrupt voter.
    */
   #sample(request: RangeRequest): Sample | null {
     const position = this.#position(request)
@@ -261,8 +273,8 @@ export class Scrubber {
   }
 
   /**
-   * Stops serving the corrupt rows. Returns true on a voter or learner, and false on a non-voter, where the catalog module
-   * repairs them.
+   * Stops serving the corrupt rows. Returns true on a voter or learner, and false on a non-voter, where the
+   * catalog module repairs them.
    */
   #stopServing(reason: string): boolean {
     const { catalogHooks, raftDriver, metrics, logger, primaryTracker } = this.#options
@@ -283,8 +295,8 @@ export class Scrubber {
   }
 
   /**
-   * Requests the primary's snapshot only after the primary has scrubbed its own rows. Otherwise its corruption could spread
-   * to this node, and the two would outvote a healthy voter.
+   * Requests the primary's snapshot only after the primary has scrubbed its own rows. Otherwise its
+   * corruption could spread to this node, and the two would outvote a healthy voter.
    */
   async #repair(reason: string): Promise<void> {
     const { clock, raftDriver, rpc, selfId, primaryTracker } = this.#options
@@ -301,8 +313,8 @@ export class Scrubber {
   }
 
   /**
-   * Returns whether a pass that started within the last `withinMs` found this node's rows intact. If not, schedules a pass
-   * at full speed.
+   * Returns whether a pass that started within the last `withinMs` found this node's rows intact. If not,
+   * schedules a pass at full speed.
    */
   #isVerified(withinMs: number): boolean {
     const { clock, raftDriver } = this.#options

@@ -5,7 +5,9 @@ import { agreedByMajority } from '../../raft/quorum.ts'
 
 /** The digest of a range, read when the node was at `position` (a log index or a catalog version). */
 export type Sample = { readonly position: number; readonly digest: Digest }
-/** The samples of one round of requests. `voters` includes this node if it is a voter; null means no response. */
+/**
+ * The samples of one round of requests. `voters` includes this node if it is a voter; null means no response.
+ */
 export type Round = { readonly own: Sample; readonly voters: ReadonlyMap<MemberId, Sample | null> }
 
 /**
@@ -18,8 +20,8 @@ export type Round = { readonly own: Sample; readonly voters: ReadonlyMap<MemberI
 export type Verdict = 'confirmed' | 'outvoted' | 'disputed' | 'unknown'
 
 /**
- * Rounds in which a voter's digest must differ before that counts, if the nodes never sampled at the same log index or
- * catalog version. A single mismatch may come from a row that changed and changed back (ABA).
+ * Rounds in which a voter's digest must differ before that counts, if the nodes never sampled at the same log
+ * index or catalog version. A single mismatch may come from a row that changed and changed back (ABA).
  */
 const repeatsMin = 6
 
@@ -38,8 +40,8 @@ export function evaluateRange(rounds: readonly Round[]): Verdict {
 }
 
 /**
- * Returns whether a voter's `digest` differs from this node's for a reason other than lag: the voter read it at the same
- * log index or catalog version as one of this node's samples, or repeatedly between two samples.
+ * Returns whether a voter's `digest` differs from this node's for a reason other than lag: the voter read it
+ * at the same log index or catalog version as one of this node's samples, or repeatedly between two samples.
  */
 function differs(rounds: readonly Round[], digest: Digest): boolean {
   const positions = rounds.map(({ own }) => own.position)

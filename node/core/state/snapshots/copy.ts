@@ -28,7 +28,10 @@ export type ShopState = SnapshotState & {
   readonly replicationMode: 'log' | 'broadcast'
 }
 
-/** Most bytes of catalog change history in a snapshot. The receiver uses it to update members that lag slightly. */
+/**
+ * Most bytes of catalog change history in a snapshot. The receiver uses it to update members that lag
+ * slightly.
+ */
 const versionsSizeBytesMax = 8 * 1024 * 1024
 /** A snapshot is vacuumed before sending if more than this fraction of its pages is free. */
 const freePageRatioMax = 0.5
@@ -63,8 +66,8 @@ export function deleteClusterRows(database: Database.Database, layout: Layout): 
 }
 
 /**
- * Deletes the rows that this kind of snapshot omits, zeroing their bytes, and returns its metadata. Journaling is off,
- * because a crash discards the snapshot anyway.
+ * Deletes the rows that this kind of snapshot omits, zeroing their bytes, and returns its metadata.
+ * Journaling is off, because a crash discards the snapshot anyway.
  */
 export function stripSnapshot(database: Database.Database, layout: Layout, kind: CopyKind): SnapshotMetadata {
   // SQLite turns the journal off only in unsafe mode (findings/better-sqlite3-journal-off-ignored.sh).
@@ -87,7 +90,10 @@ export function stripSnapshot(database: Database.Database, layout: Layout, kind:
   return { applied, catalog, membersVersion, stats }
 }
 
-/** Checks that a snapshot is of this cluster and not older than the node's state. @throws `conflict` */
+/**
+ * Checks that a snapshot is of this cluster and not older than the node's state.
+ * @throws `conflict`
+ */
 export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKind): void {
   if (copy.clusterId === null || (own.clusterId !== null && copy.clusterId !== own.clusterId))
     throw snapshotRejected('it is of another cluster')
@@ -100,7 +106,8 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
 }
 
 /**
- * Validates a received snapshot and its catalog digest, and marks it as fed by the log or by catalog broadcasts.
+ * Validates a received snapshot and its catalog digest, and marks it as fed by the log or by catalog
+ * broadcasts.
  * @throws `conflict` if the snapshot is rejected.
  */
 export function validateSnapshot(
@@ -125,8 +132,8 @@ export function validateSnapshot(
 }
 
 /**
- * Copies the node's member list into a catalog snapshot if it is newer. Never use this on a full snapshot: log replay must
- * start from exactly the snapshot's rows, or the state machine diverges.
+ * Copies the node's member list into a catalog snapshot if it is newer. Never use this on a full snapshot:
+ * log replay must start from exactly the snapshot's rows, or the state machine diverges.
  */
 export function copyNewerMembers(database: Database.Database, own: CoreRows): void {
   const connection = new Connection('snapshot', database)

@@ -1,6 +1,6 @@
 /**
- * The wire format of snapshots: the magic `soukcop1`, then per block a 4-byte big-endian length and a zstd frame of at most
- * 1 MiB of data, then a zero length. Catalogs compress to about a fifth.
+ * The wire format of snapshots: the magic `soukcop1`, then per block a 4-byte big-endian length and a zstd
+ * frame of at most 1 MiB of data, then a zero length. Catalogs compress to about a fifth.
  */
 
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'

@@ -1,6 +1,6 @@
 /**
- * The slow snapshot work, run in worker threads on their own connections. A snapshot is read in one pass, because the WAL
- * can't be truncated while a reader is open.
+ * The slow snapshot work, run in worker threads on their own connections. A snapshot is read in one pass,
+ * because the WAL can't be truncated while a reader is open.
  */
 
 import {
@@ -45,7 +45,9 @@ export type PrepareJob = JobFiles & {
   readonly own: ShopState
 }
 
-/** How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly. */
+/**
+ * How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly.
+ */
 const busyTimeoutMs = 10_000
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
@@ -81,7 +83,9 @@ export function createFileReader(descriptor: number): (sizeBytes: number) => Uin
   }
 }
 
-/** Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them. */
+/**
+ * Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them.
+ */
 function* readBlocks(descriptor: number): Generator<Uint8Array> {
   const block = Buffer.allocUnsafe(blockSizeBytes)
   for (let count = readSync(descriptor, block); count > 0; count = readSync(descriptor, block))
@@ -132,8 +136,8 @@ function copyDatabase(job: MakeJob, file: string): void {
   using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
   // SQLite would fsync the whole temporary file at the end. The main thread flushes it while it grows.
   shop.pragma('synchronous = OFF')
-  // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep personal data
-  // that a later erasure would miss.
+  // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep
+  // personal data that a later erasure would miss.
   shop.pragma('secure_delete = ON')
   limitPageCache(shop)
   if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
@@ -170,12 +174,16 @@ function validateFile(file: string, job: PrepareJob): ShopState {
     return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } catch (error) {
     const translated = translateError(file, error)
-    // Reject a corrupt snapshot without a `StorageError`, which would mean that this node's own storage has failed.
+    // Reject a corrupt snapshot without a `StorageError`, which would mean that this node's own storage has
+    // failed.
     throw translated instanceof StorageError ? snapshotRejected(translated.message) : translated
   }
 }
 
-/** Checkpoints `shop.db` in the worker thread, so that replacing it with a snapshot blocks the main thread less. */
+/**
+ * Checkpoints `shop.db` in the worker thread, so that replacing it with a snapshot blocks the main thread
+ * less.
+ */
 function checkpoint(shopFile: string): void {
   using shop = closing(new Database(shopFile, { timeout: busyTimeoutMs, fileMustExist: true }))
   shop.pragma('wal_checkpoint(PASSIVE)')

@@ -1,4 +1,7 @@
-/** Builds the database of a catalog snapshot from an allow-list, so that no other row of `shop.db` is ever read or written. */
+/**
+ * Builds the database of a catalog snapshot from an allow-list, so that no other row of `shop.db` is ever
+ * read or written.
+ */
 
 import Database from 'better-sqlite3'
 import { select, type Declaration, type Layout } from '../layout.ts'

@@ -22,12 +22,15 @@ import { snapshotRejected, createChunkReader, decompressBlocks } from './format.
 import { toDatabasePath, removeSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
 
-/** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
+/**
+ * Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the
+ * new.
+ */
 export interface SnapshotSink {
   write(bytes: Uint8Array): Promise<void>
   /**
-   * Validates the snapshot in the background. Then, synchronously, rechecks that it is not older than the node's state,
-   * swaps it in and calls `swapped`.
+   * Validates the snapshot in the background. Then, synchronously, rechecks that it is not older than the
+   * node's state, swaps it in and calls `swapped`.
    * @throws A `SoukError` if it is rejected (nothing changes), `StorageError` if the node can't continue.
    */
   install(swapped?: () => void): Promise<void>
@@ -43,7 +46,9 @@ export type SinkOptions = {
   readonly own: () => ShopState
 }
 
-/** Converts an error from before the snapshot replaced `shop.db` into a nonfatal "snapshot rejected" error. */
+/**
+ * Converts an error from before the snapshot replaced `shop.db` into a nonfatal "snapshot rejected" error.
+ */
 function toRejection(error: unknown): SoukError {
   if (isSoukError(error)) return error
   return snapshotRejected(error instanceof Error ? error.message : String(error))
@@ -82,7 +87,10 @@ export class FileSink implements SnapshotSink {
   readonly #isFlushDue = createFlushCounter()
   #ended = false
 
-  /** `path` is a temporary file in the database's directory. The report thread has `shop.db` open only under `fileLock`. */
+  /**
+   * `path` is a temporary file in the database's directory. The report thread has `shop.db` open only under
+   * `fileLock`.
+   */
   constructor(options: SinkOptions, path: string, threads: SnapshotThreads, fileLock: Semaphore) {
     this.#fileLock = fileLock
     this.#options = options
@@ -100,8 +108,8 @@ export class FileSink implements SnapshotSink {
     try {
       await appendFile(this.#path, bytes, { mode: ownerOnly, flush: this.#isFlushDue(bytes.byteLength) })
     } catch (error) {
-      // If the data directory was deleted, only reject the snapshot. A `StorageError` would end the process before it has
-      // copied its deleted but still open databases back to disk.
+      // If the data directory was deleted, only reject the snapshot. A `StorageError` would end the process
+      // before it has copied its deleted but still open databases back to disk.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw toRejection(error)
       throw translateError(this.#path, error)
     }
@@ -154,7 +162,10 @@ export class FileSink implements SnapshotSink {
     copyNewerMembers(database, rows)
   }
 
-  /** Empties the WAL of the `shop.db` being replaced. @throws `overloaded` if another process is reading it. */
+  /**
+   * Empties the WAL of the `shop.db` being replaced.
+   * @throws `overloaded` if another process is reading it.
+   */
   #truncateWal(): void {
     const { connection } = this.#options
     connection.endCheckpoint()
@@ -163,8 +174,9 @@ export class FileSink implements SnapshotSink {
   }
 
   /**
-   * Replaces the database file. The old WAL must be durably deleted before the rename, or SQLite would replay it over the
-   * new rows. Returns whether another connection, such as an operator's `sqlite3`, still has the old file open.
+   * Replaces the database file. The old WAL must be durably deleted before the rename, or SQLite would replay
+   * it over the new rows. Returns whether another connection, such as an operator's `sqlite3`, still has the
+   * old file open.
    * @throws StorageError, because a failure leaves the node without a database.
    */
   #swap(old: string): boolean {
@@ -177,7 +189,8 @@ export class FileSink implements SnapshotSink {
       rmSync(`${file}-wal`, { force: true })
       rmSync(`${file}-shm`, { force: true })
       syncDirectory(dirname(file))
-      // Keep a hard link to the replaced database, so that the rename does not block on freeing its disk space.
+      // Keep a hard link to the replaced database, so that the rename does not block on freeing its disk
+      // space.
       linkSync(file, old)
       renameSync(toDatabasePath(this.#path), file)
       syncDirectory(dirname(file))

@@ -10,9 +10,14 @@ import type { SnapshotSource } from './source.ts'
 const snapshotsMax = 4
 /** Most snapshot downloads open at once, across all snapshots. */
 const readersMax = 64
-/** A snapshot younger than this is reused for further requests. Its receivers pull the later changes afterward. */
+/**
+ * A snapshot younger than this is reused for further requests. Its receivers pull the later changes
+ * afterward.
+ */
 const shareableMs = 10_000
-/** A snapshot download expires after this idle time. Until then the receiver can resume it after a reconnect. */
+/**
+ * A snapshot download expires after this idle time. Until then the receiver can resume it after a reconnect.
+ */
 const readerIdleMs = 30_000
 
 type StoredSnapshot = {
@@ -21,7 +26,9 @@ type StoredSnapshot = {
   readonly startedAtMs: number
   /** Infinity while the snapshot is being created. */
   createdAtMs: number
-  /** The log position and catalog version when creation started. The finished snapshot is at least this new. */
+  /**
+   * The log position and catalog version when creation started. The finished snapshot is at least this new.
+   */
   readonly base: Pick<SnapshotSource, 'applied' | 'catalog'>
   source: SnapshotSource | null
   readers: number
@@ -39,7 +46,10 @@ type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; re
 
 type SnapshotStoreOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & { shop: ShopDatabase }
 
-/** Holds the snapshots that other members are downloading, and pins the log entries and catalog versions after them. */
+/**
+ * Holds the snapshots that other members are downloading, and pins the log entries and catalog versions after
+ * them.
+ */
 export class SnapshotStore {
   readonly #options: SnapshotStoreOptions
   readonly #snapshots = new Set<StoredSnapshot>()
@@ -53,7 +63,9 @@ export class SnapshotStore {
     for (const id of this.#readers.keys()) this.close(id)
   }
 
-  /** Returns the oldest index of a full snapshot in use, beyond which the log must not be compacted, or null. */
+  /**
+   * Returns the oldest index of a full snapshot in use, beyond which the log must not be compacted, or null.
+   */
   pinnedIndex(): LogIndex | null {
     const indexes = [...this.#snapshots].flatMap(({ kind, source, base }) =>
       kind === 'full' ? [(source ?? base).applied.index] : [],
@@ -61,7 +73,10 @@ export class SnapshotStore {
     return indexes.length === 0 ? null : Math.min(...indexes)
   }
 
-  /** Returns the oldest catalog version of a snapshot in use, after which all versions must be retained, or null. */
+  /**
+   * Returns the oldest catalog version of a snapshot in use, after which all versions must be retained, or
+   * null.
+   */
   pinnedVersion(): CatalogVersion | null {
     const versions = [...this.#snapshots].flatMap(({ kind, source, base }) =>
       kind === 'backup' ? [] : [(source ?? base).catalog.version],
@@ -71,8 +86,8 @@ export class SnapshotStore {
 
   /**
    * Opens a snapshot for `member`, sharing a recent one if possible. Backups are never shared.
-   * A repeated request resumes the member's snapshot: a full snapshot or backup if it covers `index`, a catalog snapshot if
-   * it is recent and still unread.
+   * A repeated request resumes the member's snapshot: a full snapshot or backup if it covers `index`, a
+   * catalog snapshot if it is recent and still unread.
    * @throws `overloaded`
    */
   async open(kind: CopyKind, member: MemberId, index: LogIndex = 0): Promise<OpenedSnapshot> {
@@ -95,7 +110,8 @@ export class SnapshotStore {
     this.#readers.set(id, reader)
     try {
       const source = await snapshot.creation
-      // Start the download's idle timer only after the snapshot exists, since creating it can exceed `readerIdleMs`.
+      // Start the download's idle timer only after the snapshot exists, since creating it can exceed
+      // `readerIdleMs`.
       if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
       return { id, source, creationMs: snapshot.createdAtMs - snapshot.startedAtMs }
     } catch (error) {

@@ -7,7 +7,10 @@ import type { CreatedSnapshot, MakeJob, PrepareJob } from './jobs.ts'
 /** The input of a snapshot worker thread. */
 export type Job = MakeJob | PrepareJob
 
-/** Most concurrent snapshot threads: enough to create a full and a catalog snapshot while validating a received one. */
+/**
+ * Most concurrent snapshot threads: enough to create a full and a catalog snapshot while validating a
+ * received one.
+ */
 const threadsMax = 3
 
 /** Runs snapshot jobs in worker threads, and tracks who has `shop.db` open. */
@@ -20,7 +23,10 @@ export class SnapshotThreads {
     return this.#closed
   }
 
-  /** Creates a snapshot file. @throws The job's error, `overloaded`, or `internal` if the database is closed meanwhile. */
+  /**
+   * Creates a snapshot file.
+   * @throws The job's error, `overloaded`, or `internal` if the database is closed meanwhile.
+   */
   make(job: MakeJob): Promise<CreatedSnapshot> {
     return this.whileReading(this.#run<CreatedSnapshot>(job))
   }

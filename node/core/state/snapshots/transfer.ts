@@ -19,26 +19,31 @@ const chunkOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const chunkSizeBytesMin = 32 * 1024
 const quickChunkMs = 1_000
 /**
- * Timeout of one `snapshot-open` request, which responds only once the snapshot exists. A retry waits for the same snapshot
- * instead of starting another.
+ * Timeout of one `snapshot-open` request, which responds only once the snapshot exists. A retry waits for the
+ * same snapshot instead of starting another.
  */
 const openTimeoutMs = 30_000
-/** The receiver aborts a download after this long without progress, shortly before the sender would expire it. */
+/**
+ * The receiver aborts a download after this long without progress, shortly before the sender would expire it.
+ */
 const stallTimeoutMs = 20_000
 const retryDelayMs = 250
-/** Timeout after which the primary repeats its request to install a snapshot. A running download is not restarted. */
+/**
+ * Timeout after which the primary repeats its request to install a snapshot. A running download is not
+ * restarted.
+ */
 const installTimeoutMs = 10_000
 /** Total time for which a snapshot request that keeps timing out is resent to a live member. */
 const retryDeadlineMs = 15 * 60_000
 /**
- * How long a node ignores catalog broadcasts after it is told to install a full snapshot, so that the snapshot is not
- * outdated on arrival. Twice the snapshot's creation time is added. Short, because the node serves a stale catalog
- * meanwhile.
+ * How long a node ignores catalog broadcasts after it is told to install a full snapshot, so that the
+ * snapshot is not outdated on arrival. Twice the snapshot's creation time is added. Short, because the node
+ * serves a stale catalog meanwhile.
  */
 const catalogPauseMs = 10_000
 /**
- * While installing a catalog snapshot, a node pings the sender at this interval, so that the sender keeps the catalog
- * versions that follow the snapshot.
+ * While installing a catalog snapshot, a node pings the sender at this interval, so that the sender keeps the
+ * catalog versions that follow the snapshot.
  */
 const keepAliveMs = 10_000
 
@@ -88,7 +93,10 @@ export class SnapshotTransfer {
     return this.#options.primaryTracker.primary()?.id === member
   }
 
-  /** Makes a member install a full snapshot, and resolves with the log index that it covers. Called on the primary. */
+  /**
+   * Makes a member install a full snapshot, and resolves with the log index that it covers. Called on the
+   * primary.
+   */
   async send(to: MemberId): Promise<number> {
     const { id, source, creationMs } = await this.snapshotStore.open('full', to)
     const { index, term, config } = source.applied
@@ -108,7 +116,8 @@ export class SnapshotTransfer {
         return this.#options.rpc.request(to, snapshotInstallRpc, request, options)
       })
     } catch (error) {
-      // Discard a snapshot that the member rejected. After any other error it stays open: the download may continue.
+      // Discard a snapshot that the member rejected. After any other error it stays open: the download may
+      // continue.
       if (isSoukError(error) && error.code === 'conflict') this.snapshotStore.reject(id)
       throw error
     }
@@ -117,7 +126,10 @@ export class SnapshotTransfer {
     return index
   }
 
-  /** Resends a long-running request each time it times out. Any other failure, such as a disconnect, is thrown. */
+  /**
+   * Resends a long-running request each time it times out. Any other failure, such as a disconnect, is
+   * thrown.
+   */
   async #retryOnTimeout<T>(
     member: MemberId,
     timeoutMs: number,
@@ -140,8 +152,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Returns whether catalog broadcasts must be ignored while a full snapshot is pending. The catalog never moves backward,
-   * so under constant updates every snapshot would otherwise be too old on arrival.
+   * Returns whether catalog broadcasts must be ignored while a full snapshot is pending. The catalog never
+   * moves backward, so under constant updates every snapshot would otherwise be too old on arrival.
    */
   holdsCatalog(): boolean {
     if (this.#catalogPause !== null) {
@@ -151,7 +163,10 @@ export class SnapshotTransfer {
     return this.#catalogPause !== null || this.#receiving?.kind === 'full'
   }
 
-  /** Downloads and installs a catalog snapshot from a peer, if `isAcceptable` approves the offered version and digest. */
+  /**
+   * Downloads and installs a catalog snapshot from a peer, if `isAcceptable` approves the offered version and
+   * digest.
+   */
   async pullCatalog(
     from: MemberId,
     isAcceptable: (offer: CatalogState) => Promise<boolean> = async () => true,
@@ -178,8 +193,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Reads one byte of the snapshot periodically until it is installed, so that the sender keeps it open and retains the
-   * catalog versions that follow it.
+   * Reads one byte of the snapshot periodically until it is installed, so that the sender keeps it open and
+   * retains the catalog versions that follow it.
    */
   #keepOpen(from: MemberId, snapshot: string): void {
     const { clock, rpc } = this.#options
@@ -259,7 +274,10 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Handles `snapshot-install`: waits for any other transfer, then installs the snapshot if it is still needed. */
+  /**
+   * Handles `snapshot-install`: waits for any other transfer, then installs the snapshot if it is still
+   * needed.
+   */
   async #installFull(from: MemberId, request: RequestOf<typeof snapshotInstallRpc>): Promise<void> {
     const { shop } = this.#options
     const isNeeded = (): boolean =>

@@ -50,7 +50,10 @@ async function uploadOnce(context: BucketContext, stem: string, bytes: Uint8Arra
   return key
 }
 
-/** Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a change. */
+/**
+ * Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a
+ * change.
+ */
 export function findEndIndex({ log, shop }: Core['stores']): LogIndex {
   const { index, term } = shop.applied()
   // Just after a snapshot is installed, the log may still hold entries that were never committed.

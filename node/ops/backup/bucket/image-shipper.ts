@@ -20,7 +20,10 @@ export class ImageShipper {
     this.#context = context
   }
 
-  /** Adopts a listing that began at the monotonic time `listedAtMs`. Images that have left the bucket are uploaded again. */
+  /**
+   * Adopts a listing that began at the monotonic time `listedAtMs`. Images that have left the bucket are
+   * uploaded again.
+   */
   async adopt(images: readonly StoredImage[], listedAtMs: number): Promise<void> {
     const slice = new TimeSlice(this.#context.clock, namesPerTurn)
     for (const { name, isWhole } of images) {
@@ -63,7 +66,10 @@ export class ImageShipper {
     }
   }
 
-  /** Returns the manifest of a full backup: the names of the shop's images, including those that wait for their upload. */
+  /**
+   * Returns the manifest of a full backup: the names of the shop's images, including those that wait for
+   * their upload.
+   */
   async encodeManifest(): Promise<Buffer> {
     const { imageInventory, clock } = this.#context
     await imageInventory.load()
@@ -78,7 +84,10 @@ export class ImageShipper {
     return encodeObject([...blocks, encodeBlock(names)])
   }
 
-  /** Returns the images that only `expired` manifests name. One that no manifest names may be newer than this node knows. */
+  /**
+   * Returns the images that only `expired` manifests name. One that no manifest names may be newer than this
+   * node knows.
+   */
   async findUnused(expired: readonly StoredObject[], kept: readonly StoredObject[]): Promise<Set<ImageName>> {
     const { imageInventory } = this.#context
     await imageInventory.load()

@@ -16,11 +16,18 @@ import type { Bucket } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */
 const fieldNames = {
-  /** Completes a full backup through `index` that began at `atMs`. The last three fields describe its rows. */
+  /**
+   * Completes a full backup through `index` that began at `atMs`. The last three fields describe its rows.
+   */
   full: ['index', 'atMs', 'upload', 'parts', 'changedIndex', 'changedAtMs', 'erasedIndex'],
-  /** A piece of the backup file with the random id `upload`, which began when the log was applied through `index`. */
+  /**
+   * A piece of the backup file with the random id `upload`, which began when the log was applied through
+   * `index`.
+   */
   part: ['index', 'atMs', 'upload', 'number'],
-  /** A segment of the log. `atMs` is the time of its last command, and `lastCrc` identifies its last entry. */
+  /**
+   * A segment of the log. `atMs` is the time of its last command, and `lastCrc` identifies its last entry.
+   */
   log: ['from', 'through', 'atMs', 'lastCrc'],
   /** The ids that a range of the log erased. */
   erased: ['from', 'through'],
@@ -107,7 +114,10 @@ function computeChecksum(keyStart: string, bytes: Uint8Array): string {
   return createHash('sha256').update(keyStart).update(bytes).digest('hex').slice(0, checksumLength)
 }
 
-/** Returns a key that was never used, because some servers delete the old object when an overwrite is interrupted. */
+/**
+ * Returns a key that was never used, because some servers delete the old object when an overwrite is
+ * interrupted.
+ */
 export function createKey(stem: string, bytes: Uint8Array, random: Random): string {
   const start = `${stem}-${bytes.byteLength}-${Buffer.from(random.bytes(6)).toString('hex')}-`
   return start + computeChecksum(start, bytes)

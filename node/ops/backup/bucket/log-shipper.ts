@@ -18,7 +18,10 @@ export function readEntryTimeMs({ kind, data }: LogEntry): number | null {
   return typeof atMs === 'number' ? Math.floor(atMs) : null
 }
 
-/** Uploads the committed log in segments. It reads them from `log.db`, so nothing queues up while the bucket is down. */
+/**
+ * Uploads the committed log in segments. It reads them from `log.db`, so nothing queues up while the bucket
+ * is down.
+ */
 export class LogShipper {
   readonly #context: BucketContext
 
@@ -26,7 +29,10 @@ export class LogShipper {
     this.#context = context
   }
 
-  /** Returns whether the next segment can't follow the last one: there is none, or the entries after it were compacted. */
+  /**
+   * Returns whether the next segment can't follow the last one: there is none, or the entries after it were
+   * compacted.
+   */
   isDetached(): boolean {
     const { progress, stores } = this.#context
     const { shippedIndex } = progress
@@ -47,7 +53,8 @@ export class LogShipper {
   async ship(): Promise<void> {
     const { progress, stores, tasks } = this.#context
     const end = findEndIndex(stores)
-    // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the erased data's stay.
+    // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the
+    // erased data's stay.
     for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
       while (progress.shippedIndex < Math.min(through, findEndIndex(stores)) && !this.isDetached()) {
         using _timing = tasks.timeUpload('log')

@@ -1,4 +1,7 @@
-/** The contents of segments, manifests and erasure lists: the format version (1 byte), then JSON arrays in zstd blocks. */
+/**
+ * The contents of segments, manifests and erasure lists: the format version (1 byte), then JSON arrays in
+ * zstd blocks.
+ */
 
 import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
@@ -32,7 +35,10 @@ export const erasureSchema = z.object({ index: z.int(), ids: z.array(userIdSchem
 /** The random ids of the accounts, guests and orders that one log entry erased. */
 export type Erasure = z.infer<typeof erasureSchema>
 
-/** Compresses items into one block. An object has several, so that no turn of the event loop compresses all of it. */
+/**
+ * Compresses items into one block. An object has several, so that no turn of the event loop compresses all of
+ * it.
+ */
 export function encodeBlock(items: readonly unknown[]): Buffer {
   const block = Buffer.concat([Buffer.alloc(lengthSizeBytes), zstdCompressSync(JSON.stringify(items))])
   block.writeUInt32BE(block.byteLength - lengthSizeBytes)
@@ -44,7 +50,10 @@ export function encodeObject(blocks: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(formatVersion), ...blocks])
 }
 
-/** Yields the items of an object that matches its checksum. @throws `invalid-request` if it has another format. */
+/**
+ * Yields the items of an object that matches its checksum.
+ * @throws `invalid-request` if it has another format.
+ */
 export function* decodeObject<Item>(object: Uint8Array, schema: z.ZodType<Item>): Generator<Item> {
   const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
   checkBackupVersion(bytes.readUInt8())

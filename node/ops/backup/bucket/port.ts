@@ -4,9 +4,9 @@ import { isSoukError } from '../../../util/errors.ts'
 export type ListedObject = { readonly key: string; readonly sizeBytes: number }
 
 /**
- * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout, and fails with
- * `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A write that
- * failed may still take effect, at any later time.
+ * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout,
+ * and fails with `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A
+ * write that failed may still take effect, at any later time.
  */
 export interface Bucket {
   /** The `s3://` URL, without a trailing slash. */
@@ -20,7 +20,10 @@ export interface Bucket {
   delete(key: string): Promise<void>
 }
 
-/** The configuration of continuous backup: the bucket, the interval of full backups, and how many of them to keep. */
+/**
+ * The configuration of continuous backup: the bucket, the interval of full backups, and how many of them to
+ * keep.
+ */
 export type BucketSettings = {
   readonly bucket: Bucket
   readonly everyMs: number

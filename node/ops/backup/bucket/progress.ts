@@ -17,7 +17,10 @@ export class BucketProgress {
   /** Changes that can't be restored yet, oldest first. */
   #waiting: Mark[] = []
   #delayedCompaction: Mark | null = null
-  /** The latest run of segments that this node shipped without a gap. They can be restored once a full backup reaches them. */
+  /**
+   * The latest run of segments that this node shipped without a gap. They can be restored once a full backup
+   * reaches them.
+   */
   #run: { readonly after: LogIndex; readonly end: Position } | null = null
   #copied: Position | null = null
   #shippedIndex: LogIndex = 0

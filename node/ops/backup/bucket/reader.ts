@@ -27,7 +27,10 @@ export class BucketReader {
     return `${this.#bucket.url}/${key}`
   }
 
-  /** Returns the bytes of the first intact copy, or else a text that names the damage. `stem` names an object without copies. */
+  /**
+   * Returns the bytes of the first intact copy, or else a text that names the damage. `stem` names an object
+   * without copies.
+   */
   async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
     let damage = `${this.locate(stem)}-* is missing`
     for (const { key, isWhole } of copies) {
@@ -69,7 +72,8 @@ export function listClusters(
 }
 
 /**
- * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest state.
+ * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest
+ * state.
  * @throws `not-found`, or `conflict` if two clusters wrote at the same time, unless the one that wrote last
  * had replaced the other. Only the operator knows which was production.
  */

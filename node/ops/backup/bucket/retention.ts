@@ -8,15 +8,23 @@ import { selectDaily } from '../daily.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'
 
-/** The most segments that are kept, which bounds the writer's listing. A shop that never rests writes 43,200 a day. */
+/**
+ * The most segments that are kept, which bounds the writer's listing. A shop that never rests writes 43,200 a
+ * day.
+ */
 export const segmentsMax = 50_000
-/** How long the upload of a full backup may take. Parts without a manifest are deleted after twice this time. */
+/**
+ * How long the upload of a full backup may take. Parts without a manifest are deleted after twice this time.
+ */
 export const uploadMsMax = dayMs / 2
 
 /** A point in a shop's history. */
 export type Position = { readonly index: LogIndex; readonly atMs: number }
 
-/** Returns the full backups that have all their parts, oldest first. A manifest that was uploaded twice counts once. */
+/**
+ * Returns the full backups that have all their parts, oldest first. A manifest that was uploaded twice counts
+ * once.
+ */
 export function listCompleteBackups({ full, part }: StoredTimeline): Stored<'full'>[] {
   const numbers = new Map<number, Set<number>>()
   for (const { upload, number, isWhole } of part)
@@ -115,7 +123,10 @@ export function findExpired({
   ])
 }
 
-/** Returns the `unused` images, and the extra copies that retries and concurrent writers leave. Every writer keeps the same copy. */
+/**
+ * Returns the `unused` images, and the extra copies that retries and concurrent writers leave. Every writer
+ * keeps the same copy.
+ */
 export async function findExpiredImages(
   images: readonly StoredImage[],
   unused: ReadonlySet<string>,

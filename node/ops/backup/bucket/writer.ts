@@ -64,7 +64,9 @@ export class BucketWriter {
   readonly #verifier: BucketVerifier
   /** `nextMs` is the monotonic time before which a task does not start, and Infinity while it runs. */
   readonly #runs = new Map<Task, { nextMs: number; failures: number }>()
-  /** What the last listing showed. `base` is the newest full backup, or null if a new one is needed at once. */
+  /**
+   * What the last listing showed. `base` is the newest full backup, or null if a new one is needed at once.
+   */
   #listed: { readonly atMs: number; readonly base: Stored<'full'> | null } | null = null
   #unpruned: ShopListing | null = null
   /** A listing that began before this monotonic time is out of date. */
@@ -152,7 +154,8 @@ export class BucketWriter {
         run.failures += 1
         const range = { minMs: tickMs / 2, maxMs: retryDelaysMsMax[task] }
         run.nextMs = clock.monotonicMs() + backoffMs(run.failures, random.next(), range)
-        // A listing tells whether the bucket can be reached at all, and whether another voter has taken the backup meanwhile.
+        // A listing tells whether the bucket can be reached at all, and whether another voter has taken the
+        // backup meanwhile.
         if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
         const reason = error instanceof Error ? error.message : String(error)
@@ -172,7 +175,9 @@ export class BucketWriter {
     await this.#log.ship()
   }
 
-  /** Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces. */
+  /**
+   * Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces.
+   */
   async #list(): Promise<void> {
     const { peers, progress, clock, stores } = this.#context
     const atMs = clock.monotonicMs()

@@ -67,7 +67,10 @@ function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
   })
 }
 
-/** Compares a survivor with the bucket. It changes neither. @throws `storage-failed` */
+/**
+ * Compares a survivor with the bucket. It changes neither.
+ * @throws `storage-failed`
+ */
 export async function compareWithBucket(
   bucket: Bucket,
   survivor: SurvivorPosition,

@@ -33,7 +33,10 @@ type Replay = {
   readonly toMs: number
   /** Null means in memory. */
   readonly directory: string | null
-  /** Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if that is given. */
+  /**
+   * Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if
+   * that is given.
+   */
   readonly onDamage: (damage: string, intactMs?: number) => void
 }
 
@@ -93,7 +96,9 @@ function adviseRelease({ shop }: RestoringStores): string {
   return `restore with Souk ${[...releases].join(' or ')}, which the cluster ran then`
 }
 
-/** Applies consecutive entries exactly as a voter does. Returns false if this release lacks the rules for one. */
+/**
+ * Applies consecutive entries exactly as a voter does. Returns false if this release lacks the rules for one.
+ */
 function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], replay: Replay): boolean {
   const { shop } = stores
   const before = shop.applied().index
@@ -177,8 +182,8 @@ export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
 }
 
 /**
- * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are those that the
- * shop used but did not have at the full backup.
+ * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are
+ * those that the shop used but did not have at the full backup.
  * @throws `not-found` without an intact full backup from before that time.
  */
 export async function replayTimeline(

@@ -60,7 +60,10 @@ export type BucketRestore = {
   readonly notes: readonly string[]
 }
 
-/** Returns the orders of `head` that `stores` lack. Two timelines share the orders up to their fork, and no later ones. */
+/**
+ * Returns the orders of `head` that `stores` lack. Two timelines share the orders up to their fork, and no
+ * later ones.
+ */
 export function listLostOrders(head: RestoringStores, { shop }: RestoringStores): string[] {
   const lines: string[] = []
   const { code = '', digits = 0 } = head.shop.currency.get() ?? {}
@@ -78,7 +81,10 @@ export function listLostOrders(head: RestoringStores, { shop }: RestoringStores)
   return lines.reverse()
 }
 
-/** Returns the checkouts in the segments after a gap. Their numbers and outcomes depend on the missing entries. */
+/**
+ * Returns the checkouts in the segments after a gap. Their numbers and outcomes depend on the missing
+ * entries.
+ */
 export async function listUnreplayed(
   reader: BucketReader,
   { log }: StoredTimeline,
@@ -99,7 +105,10 @@ export async function listUnreplayed(
   return [...lines.values()]
 }
 
-/** Erases what `head` has erased and no list of ids names: previous addresses, and the contacts of orders that closed later. */
+/**
+ * Erases what `head` has erased and no list of ids names: previous addresses, and the contacts of orders that
+ * closed later.
+ */
 function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringStores): void {
   const pendingSql =
     'SELECT id FROM order_contacts JOIN orders USING (log_index) WHERE is_erasure_pending = 1'
@@ -223,7 +232,10 @@ class Restore {
     }
   }
 
-  /** Returns the ids that any timeline of the shop has erased, unless the restored rows already have that erasure. */
+  /**
+   * Returns the ids that any timeline of the shop has erased, unless the restored rows already have that
+   * erasure.
+   */
   async #listErased(
     { origin }: StoredTimeline,
     { shop }: RestoringStores,

@@ -16,8 +16,8 @@ function* listPendingOrders({ carts, outbox }: ShopStores['local']): Generator<O
 }
 
 /**
- * Puts the orders in review, and discards the e-mails that were waiting: the original shop has probably sent them. Staff can
- * still send each one, under its Message-ID. The node must be stopped. Idempotent.
+ * Puts the orders in review, and discards the e-mails that were waiting: the original shop has probably sent
+ * them. Staff can still send each one, under its Message-ID. The node must be stopped. Idempotent.
  */
 export function holdOldOrders({ shop, local }: Pick<ShopStores, 'shop' | 'local'>): void {
   shop.transaction(() => {

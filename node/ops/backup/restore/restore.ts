@@ -40,8 +40,8 @@ export type RestorePorts = {
 }
 
 /**
- * Creates the databases of a new cluster's first node from a backup. The caller closes them. A null `directory` means in
- * memory.
+ * Creates the databases of a new cluster's first node from a backup. The caller closes them. A null
+ * `directory` means in memory.
  * @throws StorageError, before writing anything, if the directory is not empty.
  */
 export function restore(backup: Backup, directory: string | null, ports: RestorePorts): RestoringStores {
@@ -77,8 +77,8 @@ export function openBackup(
 }
 
 /**
- * Adds the carts and images to the result of `openBackup`, and makes it a new cluster. The carts are at least as new as
- * the log entry `cartsIndex`.
+ * Adds the carts and images to the result of `openBackup`, and makes it a new cluster. The carts are at least
+ * as new as the log entry `cartsIndex`.
  */
 export function finishRestore(
   stores: RestoringStores,
@@ -134,8 +134,8 @@ function loadCartRow({ state, edits = [] }: CartRow, random: Random): CartDocume
 }
 
 /**
- * Empties a cart that is older than its user's last order. An edit in between gave the entries other ids, so they would
- * not count as sold.
+ * Empties a cart that is older than its user's last order. An edit in between gave the entries other ids, so
+ * they would not count as sold.
  */
 function clearCartRow(row: CartRow, random: Random): CartRow {
   const document = loadCartRow(row, random)
@@ -163,8 +163,8 @@ function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
 }
 
 /**
- * Gives the restored cluster a new id and its own ranges of order numbers, event ids and catalog versions, so that they
- * don't collide with those of the source cluster or of other restores.
+ * Gives the restored cluster a new id and its own ranges of order numbers, event ids and catalog versions, so
+ * that they don't collide with those of the source cluster or of other restores.
  */
 function startNewTimeline(
   stores: RestoringStores,

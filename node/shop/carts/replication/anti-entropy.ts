@@ -10,7 +10,10 @@ import type { CartReplicator } from './replicator.ts'
 
 const cartsPerRoundMax = 1_000
 
-/** Anti-entropy for carts: periodically sends what the stream did not deliver through the primary to the server set. */
+/**
+ * Anti-entropy for carts: periodically sends what the stream did not deliver through the primary to the
+ * server set.
+ */
 export class CartAntiEntropy {
   readonly #context: CartContext
   readonly #replicator: CartReplicator
@@ -55,8 +58,8 @@ export class CartAntiEntropy {
   }
 
   /**
-   * Asks the member by hash, since most replicas are current. Sends the other carts through the primary, and then directly
-   * what that did not deliver.
+   * Asks the member by hash, since most replicas are current. Sends the other carts through the primary, and
+   * then directly what that did not deliver.
    */
   async #sync(member: MemberId, users: readonly UserId[]): Promise<void> {
     const replicator = this.#replicator

@@ -35,17 +35,24 @@ export const entriesPerMemberMax = 2_000
 const deliveredWithinIntervals = 5
 /** How long anti-entropy leaves a new change to the stream. */
 const streamGraceMs = 100
-/** Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be alive. */
+/**
+ * Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be
+ * alive.
+ */
 const retryDelayMaxMs = 60_000
-/** Entries that a sweep visits per event loop tick, about a millisecond of work. Reevaluating an entry reads its cart. */
+/**
+ * Entries that a sweep visits per event loop tick, about a millisecond of work. Reevaluating an entry reads
+ * its cart.
+ */
 const visitsPerTickMax = { plain: 5_000, reevaluating: 100 }
 
 /** Users with the monotonic time at which their cart began to meet a condition. The first is the oldest. */
 type Tally = Map<UserId, number>
 
 /**
- * The carts whose current content is not known to be on every member of their server set, and those that this node has to
- * hand off. It is in memory only; after a restart, the cursors cover its carts. Each method runs in constant time or yields.
+ * The carts whose current content is not known to be on every member of their server set, and those that this
+ * node has to hand off. It is in memory only; after a restart, the cursors cover its carts. Each method runs
+ * in constant time or yields.
  */
 export class CartBacklog {
   readonly #context: CartContext
@@ -54,11 +61,16 @@ export class CartBacklog {
   /** The number of entries that each member lacks, except those that a watermark is about to confirm. */
   readonly #waiting = new Map<MemberId, number>()
   readonly #entries = new Map<UserId, Entry>()
-  /** The metrics count a cart only on the node that is responsible for it, or that may have its only current copy. */
+  /**
+   * The metrics count a cart only on the node that is responsible for it, or that may have its only current
+   * copy.
+   */
   readonly #undelivered: Tally = new Map()
   readonly #underReplicated: Tally = new Map()
   readonly #anyUnderReplicated: Tally = new Map()
-  /** When a cursor last left a cart to the backlog. Such a cart has waited for longer than its entry shows. */
+  /**
+   * When a cursor last left a cart to the backlog. Such a cart has waited for longer than its entry shows.
+   */
   #inheritedAtMs = -Infinity
 
   constructor(context: CartContext, store: CartStore, cursors: CartCursors) {
@@ -133,7 +145,8 @@ export class CartBacklog {
     const before = this.#entries.get(user)
     const set = homes.serverSet(user)
     const home = homes.assignment(user)?.home
-    // The home server syncs first, then the server set in order, then other nodes, which avoids duplicate sends.
+    // The home server syncs first, then the server set in order, then other nodes, which avoids duplicate
+    // sends.
     const rank = union(union(home === undefined ? [] : [home], set), [selfId]).indexOf(selfId)
     // The watermark comes with a heartbeat, and those are slower in a large cluster.
     const intervalMs = Math.max(
@@ -162,7 +175,9 @@ export class CartBacklog {
     if (entry?.hash === hash) this.#put(user, { ...entry, holders: union(entry.holders, members) })
   }
 
-  /** Records that `member` lacks the cart's current content. If that is known already, the backoff continues. */
+  /**
+   * Records that `member` lacks the cart's current content. If that is known already, the backoff continues.
+   */
   revoke(user: UserId, member: MemberId): void {
     const holders = this.getHolders(user)
     if (this.#entries.get(user)?.origin === null && !holders.includes(member)) return
@@ -174,13 +189,17 @@ export class CartBacklog {
   renew(user: UserId, origin: Origin | null = null): void {
     const entry = this.get(user)
     if (entry === undefined) return
-    // An under-replicated replica keeps its deadline: it blocks hand-offs, and no watermark catches up with constant edits.
+    // An under-replicated replica keeps its deadline: it blocks hand-offs, and no watermark catches up with
+    // constant edits.
     if (origin === null || !this.#anyUnderReplicated.has(user)) this.#replace(user, null)
     this.#undelivered.delete(user)
     this.add(user, entry.holders, origin)
   }
 
-  /** Evaluates the cart's entry again, if it has one, because its home server or a member's liveness has changed. */
+  /**
+   * Evaluates the cart's entry again, if it has one, because its home server or a member's liveness has
+   * changed.
+   */
   reevaluate(user: UserId): void {
     const entry = this.get(user)
     if (entry !== undefined) this.add(user, entry.holders, entry.origin)
@@ -264,8 +283,9 @@ export class CartBacklog {
   }
 
   /**
-   * Drops the entries that a watermark confirms, and returns up to `countMax` due carts and the lowest sequence number that
-   * is left for each member. `isReevaluating` resets all backoffs. Calls must not overlap.
+   * Drops the entries that a watermark confirms, and returns up to `countMax` due carts and the lowest
+   * sequence number that is left for each member. `isReevaluating` resets all backoffs. Calls must not
+   * overlap.
    */
   async sweep(
     countMax: number,
@@ -281,7 +301,8 @@ export class CartBacklog {
       const entry = this.#entries.get(user)
       if (entry !== undefined) {
         const { set, holders, sequence } = entry
-        // Outside the server set, a restart must find the cart again even if all members have it, to delete it.
+        // Outside the server set, a restart must find the cart again even if all members have it, to delete
+        // it.
         for (const member of set.includes(selfId) ? without(set, holders) : set)
           oldest.set(member, Math.min(oldest.get(member) ?? Infinity, sequence))
         const isDue = entry.dueAtMs <= clock.monotonicMs()

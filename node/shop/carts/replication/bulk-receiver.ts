@@ -11,20 +11,29 @@ import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 
-/** One page is examined while the other waits for its fsync. The limit bounds a transaction, however many members send. */
+/**
+ * One page is examined while the other waits for its fsync. The limit bounds a transaction, however many
+ * members send.
+ */
 const pagesAtOnceMax = 2
 
 /** An intact row that this node lacked when it looked. */
 type NewRow = Omit<CartRow, 'sequence'> & { readonly copy: CartCopy; readonly set: ServerSets }
 
-/** The receiving side of `BulkTransfer`. It compares hashes and inserts rows, and loads, caches and changes no cart. */
+/**
+ * The receiving side of `BulkTransfer`. It compares hashes and inserts rows, and loads, caches and changes no
+ * cart.
+ */
 export class BulkReceiver {
   readonly #context: CartContext
   readonly #store: CartStore
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   readonly #pages = new Semaphore(pagesAtOnceMax)
-  /** Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is not. */
+  /**
+   * Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is
+   * not.
+   */
   readonly inserted = new Emitter<[user: UserId, isUnfinished: boolean]>()
 
   constructor(context: CartContext, store: CartStore, backlog: CartBacklog, cursors: CartCursors) {

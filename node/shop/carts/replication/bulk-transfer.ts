@@ -19,9 +19,15 @@ import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
 import type { CartReplicator } from './replicator.ts'
 
-/** Most users that one page of a hand-off examines. They come from the index, and only some of their carts are read. */
+/**
+ * Most users that one page of a hand-off examines. They come from the index, and only some of their carts are
+ * read.
+ */
 const usersPerPageMax = 2_000
-/** With a step for each user, a slice would end within a millisecond, and other background tasks would take most of the time. */
+/**
+ * With a step for each user, a slice would end within a millisecond, and other background tasks would take
+ * most of the time.
+ */
 const usersPerStep = 20
 /** Carts that one query of a range reads. Each is on another page of the file, which may not be cached. */
 const cartsPerQueryMax = 10
@@ -38,7 +44,9 @@ type Page = {
   readonly users: ReadonlyMap<UserId, ServerSets>
   /** The members are unlikely to have the carts, so probes would be wasted. */
   readonly skipsProbes?: boolean
-  /** The node then waits for an interval, so that the other senders have begun before it checks their work. */
+  /**
+   * The node then waits for an interval, so that the other senders have begun before it checks their work.
+   */
   readonly endsFirstPass?: boolean
   /** Moves the cursors past the page. */
   advance(): void
@@ -57,8 +65,9 @@ type Delivery = {
 type Remainder = { readonly absent: Delivery[]; readonly differing: Delivery[] }
 
 /**
- * Advances the cursors: sends the carts ahead of them directly to the members, without loading or caching them. A cart that a
- * member does not acknowledge goes to the backlog, and the member's cursor waits while its share of the backlog is full.
+ * Advances the cursors: sends the carts ahead of them directly to the members, without loading or caching
+ * them. A cart that a member does not acknowledge goes to the backlog, and the member's cursor waits while
+ * its share of the backlog is full.
  */
 export class BulkTransfer {
   readonly #context: CartContext
@@ -94,13 +103,18 @@ export class BulkTransfer {
     repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, run, 'failed to transfer carts; retrying')
   }
 
-  /** Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one. */
+  /**
+   * Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one.
+   */
   countUnderReplicated(): number {
     if (!this.#foundUnderReplicated) return 0
     return this.#cursors.progress((member) => !this.#backlog.isFull(member)).pending
   }
 
-  /** Reads the page of the cursor that is furthest behind. Ranges come first, because their carts changed recently. */
+  /**
+   * Reads the page of the cursor that is furthest behind. Ranges come first, because their carts changed
+   * recently.
+   */
   async #readPage(): Promise<Page | null> {
     const ready = [...this.#cursors.byMember].filter(([member]) => !this.#backlog.isFull(member))
     const ranged = ready.filter(([, { range }]) => range !== null)
@@ -244,7 +258,10 @@ export class BulkTransfer {
     await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, skipsProbes)))
   }
 
-  /** Sends hashes, then stored rows where the member has no replica. The carts that differ go the way of anti-entropy. */
+  /**
+   * Sends hashes, then stored rows where the member has no replica. The carts that differ go the way of
+   * anti-entropy.
+   */
   async #sendAll(member: MemberId, deliveries: readonly Delivery[], skipsProbes: boolean): Promise<void> {
     const replicator = this.#replicator
     const { absent, differing }: Remainder = skipsProbes

@@ -25,8 +25,9 @@ const unknownCursors: Omit<StoredCursors, 'serverSetSize'> = {
 }
 
 /**
- * All that a node stores about replication: a cursor over the table of carts for each other member. A member of a cart's
- * server set has the cart, unless the backlog says otherwise or the member's cursor has yet to pass it.
+ * All that a node stores about replication: a cursor over the table of carts for each other member. A member
+ * of a cart's server set has the cart, unless the backlog says otherwise or the member's cursor has yet to
+ * pass it.
  */
 export class CartCursors {
   readonly #context: CartContext
@@ -48,7 +49,8 @@ export class CartCursors {
     const stored = saved?.serverSetSize === nodeConfig.serverSetSize ? saved : unknownCursors
     this.#open(stored.placement, (member) => {
       const { sequence: after, handOff = null } = stored.members[member] ?? { sequence: stored.sequence }
-      // Restored carts share the sequence number 0, so only a hand-off, which goes by user, can page through them.
+      // Restored carts share the sequence number 0, so only a hand-off, which goes by user, can page through
+      // them.
       if (after < 0) return { range: null, handOff: this.#beginHandOff(unknownPlacement) }
       const through = this.#store.storedSequence()
       return { range: after < through ? { after, through } : null, handOff }
@@ -59,7 +61,10 @@ export class CartCursors {
     )
   }
 
-  /** Takes over the cursors that were valid under the placement `before`, and begins a hand-off if it has changed. */
+  /**
+   * Takes over the cursors that were valid under the placement `before`, and begins a hand-off if it has
+   * changed.
+   */
   #open(before: LogIndex, getCursor: (member: MemberId) => Cursor): void {
     const { homes, members, selfId } = this.#context
     const { since = 0, members: placed = [] } = members.placements()[0] ?? {}
@@ -99,21 +104,29 @@ export class CartCursors {
     return { user, hash, sequence, set }
   }
 
-  /** Returns 1 if this node is the first remaining member of the cart's server set under the placement `from`, else 2. */
+  /**
+   * Returns 1 if this node is the first remaining member of the cart's server set under the placement `from`,
+   * else 2.
+   */
   getPass(set: ServerSets, from: LogIndex): 1 | 2 {
     const { members, selfId } = this.#context
     const age = this.getAge(from)
     return age >= 0 && set(age).find((member) => members.get(member) !== null) === selfId ? 1 : 2
   }
 
-  /** Returns whether a member has been in every server set since the placement `from`. If not, it may have no replica. */
+  /**
+   * Returns whether a member has been in every server set since the placement `from`. If not, it may have no
+   * replica.
+   */
   hasStayed(member: MemberId, set: ServerSets, from: LogIndex): boolean {
     let age = this.getAge(from)
     while (age > 0 && set(age).includes(member)) age -= 1
     return age === 0
   }
 
-  /** Returns whether a member of the cart's server set has the cart, provided that it is not in the backlog. */
+  /**
+   * Returns whether a member of the cart's server set has the cart, provided that it is not in the backlog.
+   */
   hasPassed(member: MemberId, cart: PlacedCart): boolean {
     const cursor = this.byMember.get(member)
     if (cursor === undefined || cart.sequence > this.#store.storedSequence()) return false
@@ -124,7 +137,10 @@ export class CartCursors {
     return pass === handOff.pass ? cart.user <= (handOff.after ?? '') : pass < handOff.pass
   }
 
-  /** Leaves a change to the cursors of `members`. Returns false if it is too old, because a cursor never moves back. */
+  /**
+   * Leaves a change to the cursors of `members`. Returns false if it is too old, because a cursor never moves
+   * back.
+   */
   defer(members: readonly MemberId[], sequence: number): boolean {
     const stored = this.#store.storedSequence()
     const ranges = members.flatMap((member) => {
@@ -161,7 +177,10 @@ export class CartCursors {
     return { placement: this.placement, serverSetSize, sequence, members }
   }
 
-  /** Stores a snapshot. `oldest` has the lowest sequence number per member in the backlog, read after the snapshot. */
+  /**
+   * Stores a snapshot. `oldest` has the lowest sequence number per member in the backlog, read after the
+   * snapshot.
+   */
   save(cursors: StoredCursors, oldest: ReadonlyMap<MemberId, number>): void {
     const { homes, stores } = this.#context
     for (const [member, sequence] of oldest) {

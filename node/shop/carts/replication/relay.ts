@@ -19,7 +19,10 @@ export function seal(message: object): Envelope {
   return { content, digest: hash('sha256', content) }
 }
 
-/** Decodes and validates the message in an envelope. @throws `invalid-request` */
+/**
+ * Decodes and validates the message in an envelope.
+ * @throws `invalid-request`
+ */
 export function unseal<Message>({ content, digest }: Envelope, schema: z.ZodType<Message>): Message {
   const parsed = hash('sha256', content) === digest ? schema.safeParse(tryParseJson(content)) : null
   if (parsed?.success !== true) throw new SoukError('invalid-request', 'an envelope of carts is damaged')

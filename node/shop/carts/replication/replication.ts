@@ -82,7 +82,10 @@ export class CartReplication {
     return { pending, isBehind, ...(total > 0 && { total: Math.max(total, pending) }) }
   }
 
-  /** Returns whether some cart may have been under-replicated continuously since `atMs`, as any ahead of a cursor may. */
+  /**
+   * Returns whether some cart may have been under-replicated continuously since `atMs`, as any ahead of a
+   * cursor may.
+   */
   hasWaitedSince(atMs: number): boolean {
     return this.#cursors.progress().pending > 0 || this.backlog.hasWaitedSince(atMs)
   }

@@ -14,7 +14,9 @@ import type { CartStore, Change } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors } from './cursors.ts'
 
-/** How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived. */
+/**
+ * How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived.
+ */
 export const pushTimeoutMs = 1_000
 
 type PushRequest = RequestOf<typeof cartPushRpc>
@@ -39,13 +41,19 @@ export class CartReplicator {
     context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
   }
 
-  /** Returns a hash-only item that asks whether a member has this content, or null if there is no local replica. */
+  /**
+   * Returns a hash-only item that asks whether a member has this content, or null if there is no local
+   * replica.
+   */
   createProbe(user: UserId): CartTransfer | null {
     const cart = this.#store.get(user)
     return cart === null ? null : this.#toItem(user, cart.hash, null, null)
   }
 
-  /** Returns an item with the change's delta, or else the full stored state. Null if there is no local replica. */
+  /**
+   * Returns an item with the change's delta, or else the full stored state. Null if there is no local
+   * replica.
+   */
   createItem(user: UserId, change: Change | null): CartTransfer | null {
     if (change?.delta) return this.#toItem(user, change.after, change.delta, change.before || null)
     const stored = this.#store.readFullState(user)
@@ -65,7 +73,10 @@ export class CartReplicator {
     }
   }
 
-  /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
+  /**
+   * Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC
+   * fails.
+   */
   send(
     member: MemberId,
     items: readonly CartTransfer[],
@@ -106,7 +117,10 @@ export class CartReplicator {
       if (!needFull) this.#backlog.acknowledge(user, hashes.get(user) ?? '', [member])
   }
 
-  /** Outside the server set, deletes the cart once `--cart-acks` members and all live ones are among its `holders`. */
+  /**
+   * Outside the server set, deletes the cart once `--cart-acks` members and all live ones are among its
+   * `holders`.
+   */
   async dropIfHandedOff(
     { user, hash }: Pick<CartVersion, 'user' | 'hash'>,
     set: readonly MemberId[],
@@ -152,7 +166,10 @@ export class CartReplicator {
     return { acks: acks.filter((ack) => ack !== null), assignments, membersVersion: members.version() }
   }
 
-  /** Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch proceeds. */
+  /**
+   * Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch
+   * proceeds.
+   */
   async #receive(from: MemberId, item: CartTransfer, request?: PushRequest): Promise<CartAck | null> {
     const { members, metrics, logger, selfId } = this.#context
     const { user, hash, assignment, holders, sequence } = item
@@ -162,13 +179,15 @@ export class CartReplicator {
       if (item.bytes === null && (ownHash === null || this.#confirm(item, ownHash)))
         return { user, member: selfId, needFull: ownHash === null }
       const [, needFull] = await Promise.all([this.#adopt(user, assignment), this.#mergeItem(item)])
-      // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
+      // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this
+      // content before.
       if (this.#store.get(user)?.hash !== hash) {
         this.#backlog.revoke(user, holders[0] ?? from)
         return { user, member: selfId, needFull }
       }
       this.#backlog.acknowledge(user, hash, holders)
-      // The sender's watermark speaks for the server sets that it knows, so the member lists must be the same.
+      // The sender's watermark speaks for the server sets that it knows, so the member lists must be the
+      // same.
       const incarnation = request?.membersVersion === members.version() ? request.incarnation : undefined
       if (sequence !== undefined && incarnation !== undefined)
         this.#backlog.renew(user, { member: from, incarnation, sequence })
@@ -196,7 +215,10 @@ export class CartReplicator {
     if (!isStored && stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
   }
 
-  /** Merges a peer's cart item into the local replica. Returns true if the peer must still send the full state. */
+  /**
+   * Merges a peer's cart item into the local replica. Returns true if the peer must still send the full
+   * state.
+   */
   async #mergeItem({ user, hash, bytes, before }: CartTransfer): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
@@ -204,8 +226,8 @@ export class CartReplicator {
     const own = this.#store.get(user)
     // Yjs may accept a delta although earlier edits are missing, and an ack would then claim them too.
     if (before !== null && own?.hash !== before) return own?.hash !== hash
-    // The home server merges into the loaded document, because it must report the added items. Other members try to append
-    // a delta, or to store a new cart, without loading it.
+    // The home server merges into the loaded document, because it must report the added items. Other members
+    // try to append a delta, or to store a new cart, without loading it.
     const mayAppend = (before !== null || own === null) && !this.#context.homes.isHome(user)
     if (mayAppend && (await this.#store.append(user, own, update, hash))) return false
     using transaction = this.#store.begin(user)
@@ -248,8 +270,8 @@ export class CartReplicator {
       const request = { user, membersVersion: members.version(), assignment: homes.assignment(user) }
       const response = await rpc.request(member, cartPullRpc, request, { timeoutMs })
       const { assignment, bytes, hash, membersVersion } = response
-      // If the responder has a newer member list, fetch it: the cart's server set may have changed, and its new members may
-      // have the latest changes.
+      // If the responder has a newer member list, fetch it: the cart's server set may have changed, and its
+      // new members may have the latest changes.
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {

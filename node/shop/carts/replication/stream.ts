@@ -6,8 +6,8 @@ import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 
 /**
- * How long edits are collected for a member whose ack no response needs. It is also the most that a slow or failed member
- * delays a response, because any member's ack counts.
+ * How long edits are collected for a member whose ack no response needs. It is also the most that a slow or
+ * failed member delays a response, because any member's ack counts.
  */
 const batchDelayMs = 25
 
@@ -18,7 +18,10 @@ type Queue = {
   isUrgent: boolean
 }
 
-/** Sends this node's edits to their server sets as one numbered stream, and tracks how far every member has it. */
+/**
+ * Sends this node's edits to their server sets as one numbered stream, and tracks how far every member has
+ * it.
+ */
 export class CartStream {
   readonly #context: CartContext
   readonly #replicator: CartReplicator
@@ -37,16 +40,20 @@ export class CartStream {
     context.homes.setsChanged.on(() => (this.#lastFailed = this.#lastSent))
   }
 
-  /** Returns the range of edits that every member of their server sets has. A failed edit is left to anti-entropy. */
+  /**
+   * Returns the range of edits that every member of their server sets has. A failed edit is left to
+   * anti-entropy.
+   */
   watermark(): CartWatermark {
     const [first = this.#lastSent + 1] = this.#inFlight
     return { incarnation: this.#context.incarnationId, after: this.#lastFailed, through: first - 1 }
   }
 
   /**
-   * Sends a change (null: the whole cart) to the server set, and returns the number of acks, counting this node. Resolves at
-   * `wanted` acks, when all live members have responded, or on timeout. If `wanted` > 1, it also waits for an ack from
-   * another zone where possible, so that an acknowledged change survives the loss of a zone.
+   * Sends a change (null: the whole cart) to the server set, and returns the number of acks, counting this
+   * node. Resolves at `wanted` acks, when all live members have responded, or on timeout. If `wanted` > 1, it
+   * also waits for an ack from another zone where possible, so that an acknowledged change survives the loss
+   * of a zone.
    */
   push(user: UserId, change: Change | null, wanted: number): Promise<number> {
     const { clock, homes, selfId } = this.#context
@@ -54,7 +61,8 @@ export class CartStream {
     const others = homes.serverSet(user).filter((member) => member !== selfId)
     const live = this.#rank(others.filter((member) => !homes.lookup.isKnownDead(member)))
     if (item === null || live.length === 0) return Promise.resolve(1)
-    // An edit that skips a dead member gets no number, so that the watermark keeps confirming the other carts.
+    // An edit that skips a dead member gets no number, so that the watermark keeps confirming the other
+    // carts.
     if (change !== null && change.sequence > this.#lastSent && live.length === others.length) {
       item.sequence = this.#lastSent = change.sequence
       this.#inFlight.add(change.sequence)
@@ -94,8 +102,9 @@ export class CartStream {
   }
 
   /**
-   * Sorts members by preference for the acks that a response needs: other zones first, then clockwise from this node in the
-   * ring of ids. Each node so has one partner for most carts, which makes batches larger and spreads the load evenly.
+   * Sorts members by preference for the acks that a response needs: other zones first, then clockwise from
+   * this node in the ring of ids. Each node so has one partner for most carts, which makes batches larger and
+   * spreads the load evenly.
    */
   #rank(members: MemberId[]): MemberId[] {
     const { selfId } = this.#context
@@ -104,7 +113,10 @@ export class CartStream {
     return members.sort((one, other) => group(one) - group(other) || (one < other ? -1 : 1))
   }
 
-  /** Sends an item, and then the full state if the member lacks earlier edits. Returns whether it stored the content. */
+  /**
+   * Sends an item, and then the full state if the member lacks earlier edits. Returns whether it stored the
+   * content.
+   */
   async #deliver(member: MemberId, item: CartTransfer, isUrgent: boolean): Promise<boolean> {
     const ack = (await this.#enqueue(member, item, isUrgent)).get(item.user)
     const full = ack?.needFull === true ? this.#replicator.createItem(item.user, null) : null

@@ -4,20 +4,20 @@ import type { CartContext } from '../carts-table.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /**
- * How long a new home server waits for a read quorum of a cart's replicas before it serves the cart anyway. Short, because
- * orders must be accepted again within two seconds of a failure.
+ * How long a new home server waits for a read quorum of a cart's replicas before it serves the cart anyway.
+ * Short, because orders must be accepted again within two seconds of a failure.
  */
 export const pullWaitMs = 1_000
 /**
- * How long to keep waiting for the remaining replicas once the read quorum is reached. Short, because the quorum already
- * has every acknowledged change.
+ * How long to keep waiting for the remaining replicas once the read quorum is reached. Short, because the
+ * quorum already has every acknowledged change.
  */
 const graceMs = 50
 const pullTimeoutMs = 500
 const retryDelayMs = 150
 /**
- * The wait for a cart's replicas ends after this time if every member that has not responded is known to be down. Does not
- * apply right after startup, when the failure detector can't tell yet.
+ * The wait for a cart's replicas ends after this time if every member that has not responded is known to be
+ * down. Does not apply right after startup, when the failure detector can't tell yet.
  */
 const deadWaitMs = 200
 
@@ -31,12 +31,16 @@ export class Takeover {
     this.#replicator = replicator
   }
 
-  /** Merges the other replicas. Returns whether the read quorum was reached, so no acknowledged change is missing. */
+  /**
+   * Merges the other replicas. Returns whether the read quorum was reached, so no acknowledged change is
+   * missing.
+   */
   async pull(user: UserId): Promise<boolean> {
     const { homes, selfId, nodeConfig, members } = this.#context
     const isMember = (member: MemberId): boolean => members.get(member) !== null
     const responded = new Set<MemberId>([selfId])
-    // The cart's current and earlier server sets. A function, because membership may change between responses.
+    // The cart's current and earlier server sets. A function, because membership may change between
+    // responses.
     const groups = (): (readonly MemberId[])[] => [homes.serverSet(user), ...homes.earlierSets(user)]
     const others = (): MemberId[] =>
       [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
@@ -46,8 +50,8 @@ export class Takeover {
   }
 
   /**
-   * Returns whether this node can trust its member list. A node that was down, or is in a minority, may have missed a
-   * membership change that moved the cart to other members.
+   * Returns whether this node can trust its member list. A node that was down, or is in a minority, may have
+   * missed a membership change that moved the cart to other members.
    */
   #knowsMembers(): boolean {
     const { log, members, transport } = this.#context

@@ -22,7 +22,10 @@ export type DeferredRows = {
 /** What has happened to an event since the last checkpoint. `event` is null if it has left the queue. */
 type Change = { readonly number: number; readonly event: DeferredEvent | null }
 
-/** One reader's deferred queue: the replicated rows, overlaid with the changes that no checkpoint has committed yet. */
+/**
+ * One reader's deferred queue: the replicated rows, overlaid with the changes that no checkpoint has
+ * committed yet.
+ */
 export class DeferredQueue {
   readonly #rows: DeferredRows
   readonly #changes = new Map<number, Change>()
@@ -38,7 +41,10 @@ export class DeferredQueue {
     return this.#size
   }
 
-  /** False while the changes must wait for a checkpoint. The other half is for the attempts that are in flight. */
+  /**
+   * False while the changes must wait for a checkpoint. The other half is for the attempts that are in
+   * flight.
+   */
   get hasCapacity(): boolean {
     return this.#changes.size < deferredChangesMax / 2
   }

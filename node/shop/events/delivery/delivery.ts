@@ -3,7 +3,10 @@ import { text } from '../../../util/id-schemas.ts'
 
 /** The valid names of a reader. */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
-/** The most events per reader that are in flight or about to be sent. It keeps a checkpoint small enough for a log entry. */
+/**
+ * The most events per reader that are in flight or about to be sent. It keeps a checkpoint small enough for a
+ * log entry.
+ */
 export const activeEventsMax = 200
 /** The most changes to a reader's deferred queue in one checkpoint. */
 export const deferredChangesMax = 400
@@ -19,13 +22,19 @@ const time = z.int().min(0)
 
 const eventNumber = z.int().min(1)
 
-/** Returns the schema of a channel's checkpoint that remembers up to `droppedEventsMax` dropped events per reader. */
+/**
+ * Returns the schema of a channel's checkpoint that remembers up to `droppedEventsMax` dropped events per
+ * reader.
+ */
 export function createCheckpointSchema(readersMax: number, droppedEventsMax: number) {
   const progress = z.object({
     name: text().regex(readerNamePattern),
     /** The id of the reader's run when this progress was saved. Progress with another id is ignored. */
     run: text().max(40),
-    /** The feed cursor. All events up to it were delivered or dropped, except the active and the deferred ones. */
+    /**
+     * The feed cursor. All events up to it were delivered or dropped, except the active and the deferred
+     * ones.
+     */
     cursor: z.int().min(0),
     /** Active events, as the event number and the cluster time of its first failure (0 if none). */
     active: z.array(z.tuple([eventNumber, time])).max(activeEventsMax),
@@ -45,7 +54,9 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
     removed: z.array(eventNumber).max(deferredChangesMax),
   })
   return z.object({
-    /** Precondition: the number of earlier checkpoints. The changes make sense only on top of the last one. */
+    /**
+     * Precondition: the number of earlier checkpoints. The changes make sense only on top of the last one.
+     */
     revision: z.int().min(0),
     /** The random id of the dispatcher that proposes it. */
     writer: text().max(40),

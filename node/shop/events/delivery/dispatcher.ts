@@ -58,7 +58,10 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   connectionLimit(): { readonly connectionsMax: number; readonly countsSlow: boolean }
   readers(): readonly Reader[]
   table(): ProgressTable
-  /** Commits a checkpoint to the log, and waits until this node has applied it. Returns the result of `ProgressTable.put`. */
+  /**
+   * Commits a checkpoint to the log, and waits until this node has applied it. Returns the result of
+   * `ProgressTable.put`.
+   */
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean>
   /** Records an attempt on the node that assigned it, and returns what it means for the queue. */
   conclude(attempt: Attempt<Result>): DeliveryOutcome
@@ -86,7 +89,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
   readonly #context: DispatcherContext
   readonly #channel: Channel<Result>
   readonly #senders: Senders<Result>
-  /** They outlast a pause, and even a term: until another node saves a checkpoint, they are newer than the saved progress. */
+  /**
+   * They outlast a pause, and even a term: until another node saves a checkpoint, they are newer than the
+   * saved progress.
+   */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
   /** The Raft term in which this node began dispatching. Null until it has the latest saved progress. */
@@ -183,7 +189,9 @@ export class Dispatcher<Result extends ReceiverResponse> {
     }
   }
 
-  /** Converts cluster time to a wall-clock timestamp. Cluster time may lag after the whole cluster was down. */
+  /**
+   * Converts cluster time to a wall-clock timestamp. Cluster time may lag after the whole cluster was down.
+   */
   #toWallTime(clusterTimeMs: number): string {
     const { clusterTime } = this.#context
     return formatInstant(clusterTime.calendarMs() - (clusterTime.nowMs() - clusterTimeMs))
@@ -236,7 +244,9 @@ export class Dispatcher<Result extends ReceiverResponse> {
     this.#revision = revision
   }
 
-  /** Starts dispatching as the new primary, after a linearizable read brings the saved progress up to date. */
+  /**
+   * Starts dispatching as the new primary, after a linearizable read brings the saved progress up to date.
+   */
   #takeOver(term: number): void {
     if (this.#isTakingOver) return
     this.#isTakingOver = true
@@ -247,7 +257,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
           this.#term = term
           this.#dispatch()
         },
-        // Ignore expected errors (the event feed has not started, or there is no quorum), because a timer retries.
+        // Ignore expected errors (the event feed has not started, or there is no quorum), because a timer
+        // retries.
         ignoreExpected,
       )
       .finally(() => {
@@ -373,7 +384,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
     if (outcome === 'accepted') this.#scheduleCheckpoint()
   }
 
-  /** Commits the progress of all readers, unless a checkpoint is in flight. Call `#dispatch` first, which updates the queues. */
+  /**
+   * Commits the progress of all readers, unless a checkpoint is in flight. Call `#dispatch` first, which
+   * updates the queues.
+   */
   #checkpoint(): Promise<void> {
     this.#checkpointing ??= this.#saveChanges().finally(() => {
       this.#checkpointing = null

@@ -45,7 +45,10 @@ export function sanitizeResponse(text: string): string {
     .trim()
 }
 
-/** Returns the reports of the live peers that respond. The primary knows the state, and former ones past deliveries. */
+/**
+ * Returns the reports of the live peers that respond. The primary knows the state, and former ones past
+ * deliveries.
+ */
 export async function collectReports<Request, Report>(
   { failureDetector, rpc }: Pick<Core, 'failureDetector' | 'rpc'>,
   reportRpc: Rpc<Request, Report>,

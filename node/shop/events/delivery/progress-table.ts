@@ -12,7 +12,10 @@ const nothingSaved: Saved = { revision: 0, writer: '', progress: [] }
 
 const select = 'SELECT number, subject, since_ms AS sinceMs, due_ms AS dueMs FROM deferred_events'
 
-/** Stores the progress of a channel's readers on voters: one small value in `meta`, and their rows of `deferred_events`. */
+/**
+ * Stores the progress of a channel's readers on voters: one small value in `meta`, and their rows of
+ * `deferred_events`.
+ */
 export class ProgressTable {
   readonly #connection: Connection
   readonly #meta: Meta
@@ -28,7 +31,10 @@ export class ProgressTable {
     return this.#meta.get(this.#key, nothingSaved)
   }
 
-  /** Applies a checkpoint. Returns false, and changes nothing, if another was applied since its proposer read `revision`. */
+  /**
+   * Applies a checkpoint. Returns false, and changes nothing, if another was applied since its proposer read
+   * `revision`.
+   */
   put({ revision, writer, readers }: Checkpoint): boolean {
     if (revision !== this.get().revision) return false
     const progress = readers.map((reader) => reader.progress)
@@ -50,7 +56,10 @@ export class ProgressTable {
     return true
   }
 
-  /** Forgets the progress and the deferred events of all readers. Its work is not bounded, so the node must be stopped. */
+  /**
+   * Forgets the progress and the deferred events of all readers. Its work is not bounded, so the node must be
+   * stopped.
+   */
   clear(): void {
     this.#meta.set(this.#key, nothingSaved)
     const sql = 'DELETE FROM deferred_events WHERE queue > ? AND queue < ?'

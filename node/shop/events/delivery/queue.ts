@@ -5,13 +5,18 @@ import { activeEventsMax, type Progress } from './delivery.ts'
 
 /** How a queue treats its receiver. */
 export type QueuePolicy = {
-  /** Maximum concurrent first attempts, not counting slow ones. Retries have a third as many connections of their own. */
+  /**
+   * Maximum concurrent first attempts, not counting slow ones. Retries have a third as many connections of
+   * their own.
+   */
   readonly connectionsMax: number
   /** The backoff of retries while the receiver is unavailable. */
   readonly receiverBackoff: { readonly minMs: number; readonly maxMs: number }
   /** How many dropped events are remembered, for display to administrators. */
   readonly droppedEventsMax: number
-  /** If true, the reader is never disabled, and a long outage does not count toward an event's retry window. */
+  /**
+   * If true, the reader is never disabled, and a long outage does not count toward an event's retry window.
+   */
   readonly outlastsOutages: boolean
   /** Returns whether an event of this type waits for the earlier events of its subject. */
   readonly isOrdered: (type: string) => boolean
@@ -21,13 +26,24 @@ export type QueuePolicy = {
 const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
 /** How long failures may last before the event is dropped or the reader is disabled. */
 export const retryWindowMs = 3 * dayMs
-/** The window of a receiver that outlasts outages, while it accepts nothing. The fault may then be the shop's own. */
+/**
+ * The window of a receiver that outlasts outages, while it accepts nothing. The fault may then be the shop's
+ * own.
+ */
 export const longRetryWindowMs = 14 * dayMs
-/** An attempt that takes longer than this no longer counts toward `connectionsMax`, so that it delays no other. */
+/**
+ * An attempt that takes longer than this no longer counts toward `connectionsMax`, so that it delays no
+ * other.
+ */
 const slowAttemptMs = 2_000
-/** Maximum concurrent first attempts, and as many retries, with the slow ones. Postfix allows a client 50 connections. */
+/**
+ * Maximum concurrent first attempts, and as many retries, with the slow ones. Postfix allows a client 50
+ * connections.
+ */
 const slowConnectionsMax = 20
-/** The time between first attempts while the receiver is unavailable. It is just below the dispatcher's tick. */
+/**
+ * The time between first attempts while the receiver is unavailable. It is just below the dispatcher's tick.
+ */
 const outageIntervalMs = 900
 
 type QueuedEvent = { readonly number: number; readonly subject: string; readonly type: string }
@@ -40,26 +56,26 @@ type ActiveEvent = Omit<DeferredEvent, 'dueMs'> & {
 }
 
 /**
- * The outcome of an attempt. `rejected` concerns this event only, and `unavailable` probably the receiver as a whole.
- * `undeliverable` is a rejection that no retry can change. `skipped` means that there was nothing to send, and `held` that the
- * channel may not send it yet.
+ * The outcome of an attempt. `rejected` concerns this event only, and `unavailable` probably the receiver as
+ * a whole. `undeliverable` is a rejection that no retry can change. `skipped` means that there was nothing to
+ * send, and `held` that the channel may not send it yet.
  */
 export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable' | 'undeliverable' | 'skipped' | 'held'
 /** What follows an attempt: nothing, a retry, dropping the event, or disabling the reader. */
 export type NextStep = 'done' | 'retry' | 'drop' | 'disable'
 
 /**
- * Returns a retry delay equal to the time that the event has been failing, clamped and with jitter. This gives exponential
- * backoff without an attempt counter.
+ * Returns a retry delay equal to the time that the event has been failing, clamped and with jitter. This
+ * gives exponential backoff without an attempt counter.
  */
 function computeRetryDelayMs(failingMs: number, jitter: number): number {
   return Math.min(retryDelayMaxMs, Math.max(retryDelayMinMs, failingMs)) * (0.5 + jitter / 2)
 }
 
 /**
- * Schedules one reader's deliveries: in order per subject (such as an order), concurrently across subjects. As in Postfix, new
- * events pass through a small active queue, and every event that fails moves to the deferred queue. All times are cluster
- * time, so that the next primary can resume from a checkpoint.
+ * Schedules one reader's deliveries: in order per subject (such as an order), concurrently across subjects.
+ * As in Postfix, new events pass through a small active queue, and every event that fails moves to the
+ * deferred queue. All times are cluster time, so that the next primary can resume from a checkpoint.
  */
 export class DeliveryQueue {
   readonly deferred: DeferredQueue
@@ -75,7 +91,9 @@ export class DeliveryQueue {
   #unavailableCount = 0
   #backoffUntilMs = 0
   #firstAttemptAtMs = Number.NEGATIVE_INFINITY
-  /** The deferred events after this number are retried once before they are due. A new primary retries all. */
+  /**
+   * The deferred events after this number are retried once before they are due. A new primary retries all.
+   */
   #sweepAfter = 0
   /** The first event whose first attempt has failed since the last success. */
   #firstFailed = Number.POSITIVE_INFINITY
@@ -128,7 +146,9 @@ export class DeliveryQueue {
     this.#cursor = cursor
   }
 
-  /** Queues an event again, or ends its backoff if it is still waiting. Returns false if the queue is full. */
+  /**
+   * Queues an event again, or ends its backoff if it is still waiting. Returns false if the queue is full.
+   */
   requeue(event: QueuedEvent): boolean {
     const { number, subject } = event
     if (this.#active.has(number) || number > this.#cursor) return true
@@ -197,7 +217,10 @@ export class DeliveryQueue {
     return recent.length < connectionsMax && startTimes.length < slowConnectionsMax
   }
 
-  /** New events ignore the receiver's backoff, because the failures may have been caused by the events that met them. */
+  /**
+   * New events ignore the receiver's backoff, because the failures may have been caused by the events that
+   * met them.
+   */
   #takeNew(nowMs: number): ActiveEvent | undefined {
     if (this.#unavailableCount > 0 && nowMs - this.#firstAttemptAtMs < outageIntervalMs) return undefined
     if (!this.#canStart(false, this.#policy.connectionsMax, nowMs)) return undefined
@@ -274,10 +297,12 @@ export class DeliveryQueue {
     const failingMs = nowMs - Math.max(sinceMs, this.#windowStartMs)
     let windowMs = retryWindowMs
     if (this.#policy.outlastsOutages) {
-      // `#failingSinceMs` restarts at each success, so the receiver has accepted another event if it is later.
+      // `#failingSinceMs` restarts at each success, so the receiver has accepted another event if it is
+      // later.
       if (outcome !== 'held' && sinceMs >= this.#failingSinceMs) windowMs = longRetryWindowMs
     } else if (nowMs - this.#failingSinceMs >= retryWindowMs) {
-      // A single rejected event is not enough, because the fault may lie with that event, and the shop may have sent no other.
+      // A single rejected event is not enough, because the fault may lie with that event, and the shop may
+      // have sent no other.
       if (outcome === 'unavailable' || this.deferred.findScheduledAfter(0) !== null) return 'disable'
     }
     return failingMs < windowMs ? 'retry' : 'drop'

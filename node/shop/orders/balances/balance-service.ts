@@ -30,12 +30,18 @@ export class BalanceService {
     context.log.handleQuery(pageQuery, (request) => context.reports.run(balancePageReport, request))
   }
 
-  /** Returns the balances of all orders, and those of the period that lack an invoice. @throws `no-primary`, `overloaded` */
+  /**
+   * Returns the balances of all orders, and those of the period that lack an invoice.
+   * @throws `no-primary`, `overloaded`
+   */
   async get(period: BalancePeriod): Promise<Balances> {
     return await this.#context.log.query(balancesQuery, period, { isReport: true })
   }
 
-  /** Returns a page of the orders that had an open balance. @throws `no-primary`, `overloaded` */
+  /**
+   * Returns a page of the orders that had an open balance.
+   * @throws `no-primary`, `overloaded`
+   */
   async list(request: BalancePageQuery): Promise<BalancePage> {
     return await this.#context.log.query(pageQuery, request, { isReport: true })
   }

@@ -10,9 +10,15 @@ export const balancesSchema = z.object({
   /** What they owe for orders that are canceled or refunded, as after a chargeback. */
   cancelledUnpaid: sumSchema,
   refundsDue: sumSchema,
-  /** The paid or shipped orders of the period that have no invoice, their totals, and the first of them. Free ones need none. */
+  /**
+   * The paid or shipped orders of the period that have no invoice, their totals, and the first of them. Free
+   * ones need none.
+   */
   uninvoiced: sumSchema.extend({ first: z.array(z.object({ id: orderIdSchema, number: text() })) }),
-  /** The numbers of orders whose documents wait for a trusted date, and whose documents were withheld after a restore. */
+  /**
+   * The numbers of orders whose documents wait for a trusted date, and whose documents were withheld after a
+   * restore.
+   */
   held: z.int(),
   withheld: z.int(),
 })

@@ -56,7 +56,9 @@ export function reject(rejection: Rejection, { status }: OrderRecord): Changed {
   return failed('conflict', rejection.problem, toErrorData(rejection, status))
 }
 
-/** Gives back the stock and the code that a change releases, and ends what applies only to an unpaid order. */
+/**
+ * Gives back the stock and the code that a change releases, and ends what applies only to an unpaid order.
+ */
 function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
   const earlier = countRestocked(before)
   for (const [line, units] of countRestocked(after).entries())
@@ -93,7 +95,10 @@ function withMarks(order: OrderRecord): OrderRecord {
   return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
-/** Stores a changed order with its events, its stock and its documents, and returns it. It appends no further entry. */
+/**
+ * Stores a changed order with its events, its stock and its documents, and returns it. It appends no further
+ * entry.
+ */
 function recordChange(
   tables: OrderRows,
   before: OrderRecord,
@@ -176,7 +181,9 @@ export function completeIfReady(tables: OrderRows, order: OrderRecord, position:
   storeChange(tables, order, withHistory(order, [...order.history, entry]), position)
 }
 
-/** Appends an entry that the caller has planned to an order's history, and stores all that follows from it. */
+/**
+ * Appends an entry that the caller has planned to an order's history, and stores all that follows from it.
+ */
 export function appendEntry(
   tables: OrderRows,
   order: OrderRecord,
@@ -186,7 +193,10 @@ export function appendEntry(
   return update(tables, order, withHistory(order, [...order.history, entry]), position)
 }
 
-/** Records a cancellation that arrived before its order, so that a later `order.place` of that id is a duplicate. */
+/**
+ * Records a cancellation that arrived before its order, so that a later `order.place` of that id is a
+ * duplicate.
+ */
 function cancelBeforePlacement(
   tables: OrderRows,
   id: OrderId,
@@ -397,7 +407,10 @@ export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosit
   return succeeded(true, effect)
 }
 
-/** Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers of it and its credit notes. */
+/**
+ * Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers
+ * of it and its credit notes.
+ */
 export function applyInvoice(
   tables: OrderRows,
   id: OrderId,
@@ -424,7 +437,10 @@ export function applyInvoice(
   return succeeded(listDocuments(tables, order))
 }
 
-/** Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or must still wait. */
+/**
+ * Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or
+ * must still wait.
+ */
 export function applyHeldInvoice(
   tables: OrderRows,
   id: OrderId,

@@ -10,7 +10,10 @@ function filterKeys(metadata: Metadata, isKept: (key: string) => boolean): Metad
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
-/** Merges staff's patch into an order's metadata. A key that the shopper sent stays personal data, whatever its value. */
+/**
+ * Merges staff's patch into an order's metadata. A key that the shopper sent stays personal data, whatever
+ * its value.
+ */
 export function applyMetadata(
   { orders }: OrderRows,
   { order: id, revision, metadata: patch }: MetadataBody,

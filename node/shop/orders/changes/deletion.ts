@@ -12,7 +12,10 @@ import { orderChanged } from '../placing/apply.ts'
 import { appendEntry } from './apply-change.ts'
 import type { DeletionBody } from './order-change.ts'
 
-/** Cancels an order if it is open, and takes it off the lists. Its contact is erased in the same entry, so nobody is mailed. */
+/**
+ * Cancels an order if it is open, and takes it off the lists. Its contact is erased in the same entry, so
+ * nobody is mailed.
+ */
 export function applyDeletion(
   tables: OrderRows,
   { order: id, by }: DeletionBody,

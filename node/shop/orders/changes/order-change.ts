@@ -31,7 +31,9 @@ export const transitionBody = z.object({
     'written-off',
     'voided',
   ]),
-  /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
+  /**
+   * Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet.
+   */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
   by: text().max(staffNameLengthMax).optional(),
@@ -42,35 +44,50 @@ export const transitionBody = z.object({
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: z.int().min(0).optional(),
-  /** Only with `shipped`. With `shipmentNumber`, or for a shipped order with `revision`, it corrects a shipment. */
+  /**
+   * Only with `shipped`. With `shipmentNumber`, or for a shipped order with `revision`, it corrects a
+   * shipment.
+   */
   shipment: trackingSchema.optional(),
   /** The shipment to correct or cancel. Null asks for a new one, whatever the order's status. */
   shipmentNumber: z.int().min(1).nullable().optional(),
   /**
-   * For `paid`, the default is what is owed, or else the total. For `refunded`, it is what is due after crediting `lines`
-   * and `shipping`; if nothing is named, it is one payment that is due, or else everything. A refund beyond what is due
-   * credits the rest. For `credited`, it is money to take off besides `lines` and `shipping`.
+   * For `paid`, the default is what is owed, or else the total. For `refunded`, it is what is due after
+   * crediting `lines` and `shipping`; if nothing is named, it is one payment that is due, or else everything.
+   * A refund beyond what is due credits the rest. For `credited`, it is money to take off besides `lines` and
+   * `shipping`.
    */
   amount: z.int().min(1).optional(),
   /**
-   * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer keeps. `line` is an
-   * index into the order's lines. Like `shippingAmount` and `fee`, the amount includes tax only if prices do. For `shipped`: the
-   * units in the shipment, by default all that are left.
+   * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer
+   * keeps. `line` is an index into the order's lines. Like `shippingAmount` and `fee`, the amount includes
+   * tax only if prices do. For `shipped`: the units in the shipment, by default all that are left.
    */
   lines: z
     .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
     .max(orderLinesMax)
     .optional(),
-  /** For `refunded` and `credited`: whether to credit all that is left of the shipping, or else how much of it. */
+  /**
+   * For `refunded` and `credited`: whether to credit all that is left of the shipping, or else how much of
+   * it.
+   */
   shipping: z.boolean().optional(),
   shippingAmount: z.int().min(1).optional(),
-  /** Whether earlier amounts that named nothing were for `lines` and the shipping. Only the rest of their value is credited. */
+  /**
+   * Whether earlier amounts that named nothing were for `lines` and the shipping. Only the rest of their
+   * value is credited.
+   */
   alreadyCredited: z.boolean().optional(),
-  /** For a shipped order: the part of `lines` and `shipping` that is not credited. It includes tax only if prices do. */
+  /**
+   * For a shipped order: the part of `lines` and `shipping` that is not credited. It includes tax only if
+   * prices do.
+   */
   fee: z.int().min(1).optional(),
   /** Whether credited or canceled units go back into stock. By default those do that have not shipped. */
   restock: z.boolean().optional(),
-  /** Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first. */
+  /**
+   * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
+   */
   isReturn: z.boolean().optional(),
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
@@ -111,7 +128,10 @@ export type Plan = Partial<
     | 'isUnshipping'
   >
 >
-/** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
+/**
+ * Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor
+ * units.
+ */
 export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
 
 /** Schema of the body of `order.correct`. */

@@ -4,12 +4,17 @@ import type { LogIndex } from '../../../util/ids.ts'
 import { isClosed, omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderHead, OrderRows } from '../orders-table.ts'
 
-/** Returns whether the shop is done with an order's personal data. An invoice that is still to come must name the buyer. */
+/**
+ * Returns whether the shop is done with an order's personal data. An invoice that is still to come must name
+ * the buyer.
+ */
 export function isErasable(order: OrderHead): boolean {
   return isClosed(order) && order.awaitsInvoice === 0
 }
 
-/** Erases a stored order's personal data if that is pending and now possible. Returns the order as it is then. */
+/**
+ * Erases a stored order's personal data if that is pending and now possible. Returns the order as it is then.
+ */
 export function completeErasure(tables: OrderRows, order: OrderRecord, index: LogIndex): OrderRecord {
   if (order.erasure === undefined || !isErasable(tables.orders.getHead(order.id)!)) return order
   tables.orders.erasePersonalData(order.id)

@@ -30,8 +30,8 @@ export function findReissueProblem(tables: OrderRows, order: OrderRecord, number
 }
 
 /**
- * Credits what is left of an order's invoice, and issues the invoice and its credit notes again, from the order and the settings
- * as they are now. Stores and returns the order.
+ * Credits what is left of an order's invoice, and issues the invoice and its credit notes again, from the
+ * order and the settings as they are now. Stores and returns the order.
  */
 export function reissueInvoice(
   tables: OrderRows,
@@ -78,7 +78,10 @@ export function reissueIfPaid(tables: OrderRows, order: OrderRecord, position: E
   return isCounted ? reissueInvoice(tables, order, position) : order
 }
 
-/** Replaces an order's invoice with this number, unless that has happened. Returns the number of its current invoice. */
+/**
+ * Replaces an order's invoice with this number, unless that has happened. Returns the number of its current
+ * invoice.
+ */
 export function applyReissue(
   tables: OrderRows,
   { order: id, invoice: number }: { readonly order: OrderId; readonly invoice: string },

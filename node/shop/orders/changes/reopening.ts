@@ -14,7 +14,10 @@ import { isErased, startConfirmation, startDeadline, toCustomer } from '../placi
 import { withBackorders } from '../shipments/fulfillment.ts'
 import { hasShipment } from '../shipments/shipments.ts'
 
-/** Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the code's end. */
+/**
+ * Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the
+ * code's end.
+ */
 function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
   const used = quote?.discountCode ?? null
   const discount = used === null ? null : discounts.get(used.code)

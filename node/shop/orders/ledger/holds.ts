@@ -20,7 +20,10 @@ export function isInReview(order: Pick<OrderRecord, 'holds'>): boolean {
   return hasHold(order, 'restored')
 }
 
-/** Puts an order in review, without its deadline. The events after its first `revision` history entries are held back. */
+/**
+ * Puts an order in review, without its deadline. The events after its first `revision` history entries are
+ * held back.
+ */
 export function putInReview(
   { payBy: _payBy, ...order }: OrderRecord,
   revision = order.history.length,

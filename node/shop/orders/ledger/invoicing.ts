@@ -18,7 +18,10 @@ type Amounts = Pick<
   'pricesIncludeTax' | 'lines' | 'discountCode' | 'shipping' | 'fee' | 'adjustment' | 'taxes' | 'total'
 >
 
-/** Describes a part of an order. The part that is the whole order has the same shape as a credit for everything. */
+/**
+ * Describes a part of an order. The part that is the whole order has the same shape as a credit for
+ * everything.
+ */
 function toAmounts(order: OrderRecord, part: Credit): Amounts {
   const { pricesIncludeTax, discountCode, shippingMethod, shipping, lines: priced } = getQuote(order)
   const lines = part.lines.map(({ line, quantity, amount }) => {
@@ -115,7 +118,8 @@ export function listDocuments({ invoices }: OrderRows, order: OrderRecord): stri
 }
 
 /**
- * Returns the documents that a placed order lacks and that were not withheld: 0 for its invoice, and N for its Nth credit note.
+ * Returns the documents that a placed order lacks and that were not withheld: 0 for its invoice, and N for
+ * its Nth credit note.
  * @param needsInvoice Without it, an order that has no invoice lacks nothing.
  */
 export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInvoice: boolean): number[] {
@@ -124,7 +128,8 @@ export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInv
 }
 
 /**
- * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held while the calendar is doubted.
+ * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held
+ * while the calendar is doubted.
  * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
  * @param replaces The number of the withdrawn invoice that the invoice replaces.
  */

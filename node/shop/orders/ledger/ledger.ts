@@ -36,7 +36,10 @@ export type Ledger = {
   /** Without voided payments. Like `refunded`, it includes the offsets of exchanges; see `getCashLedger`. */
   readonly paid: number
   readonly refunded: number
-  /** Refunds that were requested and have no outcome yet. They can't be refunded again, but are not in `balance`. */
+  /**
+   * Refunds that were requested and have no outcome yet. They can't be refunded again, but are not in
+   * `balance`.
+   */
   readonly refunding: number
   readonly credited: number
   /** What the shop has given up, as far as it is still owed. Money that arrives later takes its place. */
@@ -45,7 +48,10 @@ export type Ledger = {
    * total − credited − paid + refunded − writtenOff. Above 0 the shopper owes money, and below 0 the shop.
    */
   readonly balance: number
-  /** The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum shows them. */
+  /**
+   * The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum
+   * shows them.
+   */
   readonly zeroPayments: number
 }
 
@@ -57,7 +63,10 @@ type Step = Ledger & {
   readonly before: OrderStatus
 }
 
-/** Returns whether money has arrived or goods have left. Until then, anybody may have placed the order in any name, for free. */
+/**
+ * Returns whether money has arrived or goods have left. Until then, anybody may have placed the order in any
+ * name, for free.
+ */
 export function isPaidOrShipped(order: LedgerOrder): boolean {
   return (
     getLedger(order).paid > 0 ||
@@ -99,12 +108,18 @@ export function isOpenStatus(status: OrderStatus): boolean {
   return status === 'placed' || status === 'paid'
 }
 
-/** Returns whether an order with this status counts as a sale: it was placed, and is neither canceled nor refunded. */
+/**
+ * Returns whether an order with this status counts as a sale: it was placed, and is neither canceled nor
+ * refunded.
+ */
 export function isSale(status: OrderStatus): boolean {
   return isOpenStatus(status) || status === 'shipped'
 }
 
-/** Returns whether a change of status ends an order that has not fully shipped. The units that have not left are then given back. */
+/**
+ * Returns whether a change of status ends an order that has not fully shipped. The units that have not left
+ * are then given back.
+ */
 export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
   return isOpenStatus(before) && (after === 'cancelled' || after === 'refunded')
 }
@@ -202,7 +217,10 @@ export function getLedger(order: LedgerOrder): Ledger {
   return ledger
 }
 
-/** Returns the ledger as it will be once the requested refunds have succeeded. New refunds are planned against it. */
+/**
+ * Returns the ledger as it will be once the requested refunds have succeeded. New refunds are planned against
+ * it.
+ */
 export function getExpectedLedger(order: LedgerOrder): Ledger {
   const ledger = getLedger(order)
   const { refunded, refunding, balance } = ledger
@@ -221,7 +239,10 @@ export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Le
   return { ...ledger, paid: paid - received, refunded: refunded - given, offset: received - given }
 }
 
-/** Returns the payment state that a ledger implies, or undefined if the shop holds no money and has refunded none. */
+/**
+ * Returns the payment state that a ledger implies, or undefined if the shop holds no money and has refunded
+ * none.
+ */
 export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
   const { status, paid, refunded, credited, writtenOff, balance, zeroPayments } = ledger
   if (balance < 0 || zeroPayments > (isSale(status) ? 1 : 0)) return 'refund-due'
@@ -270,7 +291,9 @@ export function canReopen({ number, history }: OrderRecord): boolean {
   return number !== null && last?.status === 'cancelled'
 }
 
-/** Returns whether an open order has nothing left to ship, or will end once the money that is due is refunded. */
+/**
+ * Returns whether an open order has nothing left to ship, or will end once the money that is due is refunded.
+ */
 export function isFullyCredited(order: LedgerOrder): boolean {
   if (order.history.every(({ credit }) => credit === undefined)) return false
   const { status, credited, balance } = getLedger(order)
@@ -310,7 +333,10 @@ export function getQuote({ quote, lines }: Pick<OrderRecord, 'quote' | 'lines'>)
   }
 }
 
-/** Returns an order's credits, oldest first. The entry that ends an order before it ships also credits all that remains. */
+/**
+ * Returns an order's credits, oldest first. The entry that ends an order before it ships also credits all
+ * that remains.
+ */
 export function listCredits(order: LedgerOrder): Credit[] {
   const quote = getQuote(order)
   const credits: Credit[] = []
@@ -329,7 +355,10 @@ export function getRemainder(order: LedgerOrder): Remainder {
   return computeRemainder(getQuote(order), listCredits(order))
 }
 
-/** Counts each line's units that were credited, those of them that were `removed` from an order that went on, and those restocked. */
+/**
+ * Counts each line's units that were credited, those of them that were `removed` from an order that went on,
+ * and those restocked.
+ */
 function countCredited(order: LedgerOrder) {
   const counts = order.lines.map(({ quantity }) => ({ quantity, credited: 0, removed: 0, restocked: 0 }))
   for (const { entry, index, items, before, status } of replayCurrent(order)) {
@@ -370,7 +399,10 @@ export function countReturnable(order: LedgerOrder): number[] {
   )
 }
 
-/** Returns how many units of each line go or went to the customer: those that were not credited before they shipped. */
+/**
+ * Returns how many units of each line go or went to the customer: those that were not credited before they
+ * shipped.
+ */
 export function countFulfillable(order: LedgerOrder): number[] {
   return countCredited(order).map(({ quantity, removed }) => quantity - removed)
 }

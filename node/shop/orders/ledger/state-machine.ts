@@ -45,7 +45,9 @@ export const changesMax = 100
  * The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none.
  */
 const factsMax = 2 * changesMax
-/** The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice. */
+/**
+ * The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice.
+ */
 const paidMax = 2 * orderTotalMax
 
 /** Derives the status and the payment state from an order's history. */
@@ -122,7 +124,10 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
   return { quantities, reductions }
 }
 
-/** Returns whether a change takes back shipped units although the order is open. Later, every credit of units does. */
+/**
+ * Returns whether a change takes back shipped units although the order is open. Later, every credit of units
+ * does.
+ */
 function isReturn(change: OrderChange, { status }: OrderRecord): boolean {
   return change.isReturn === true && isOpenStatus(status) && (change.lines ?? []).length > 0
 }
@@ -278,7 +283,10 @@ function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection 
       }
 }
 
-/** Returns whether a change refunds a whole payment or all that is left, which can happen only once per payment. */
+/**
+ * Returns whether a change refunds a whole payment or all that is left, which can happen only once per
+ * payment.
+ */
 function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
   if (change.to !== 'refunded') return false
   const { paid, refunded } = getLedger(order)

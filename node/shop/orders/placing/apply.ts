@@ -1,4 +1,7 @@
-/** Applies the commands that create orders. It is deterministic, and each order id gets one final result: placed or refused. */
+/**
+ * Applies the commands that create orders. It is deterministic, and each order id gets one final result:
+ * placed or refused.
+ */
 
 import { sumByVariant } from '../../../../crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '../../../../crdt/types.ts'
@@ -49,7 +52,10 @@ function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | nul
   return { reason: 'already-sold', soldTo, soldTags: Object.fromEntries(sold) }
 }
 
-/** Returns the id of a line's variant and its SKU at this point of the log. A deleted variant keeps the line's SKU. */
+/**
+ * Returns the id of a line's variant and its SKU at this point of the log. A deleted variant keeps the line's
+ * SKU.
+ */
 function toReference(tables: OrderRows, { variant, sku }: VariantReference): VariantReference {
   const info = tables.variants.get(variant)
   return { variant, sku: info === null ? sku : info.sku }
@@ -72,8 +78,9 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
 }
 
 /**
- * Returns the variants of which less is left than their lines want together. A variant also counts if it has sold out since
- * `availabilityIndex`, even if it is available again: a retry of this order may have been refused meanwhile without a log entry.
+ * Returns the variants of which less is left than their lines want together. A variant also counts if it has
+ * sold out since `availabilityIndex`, even if it is available again: a retry of this order may have been
+ * refused meanwhile without a log entry.
  */
 export function findShortages(
   tables: OrderRows,
@@ -130,7 +137,10 @@ function findDiscount(
   return tables.discounts.hasUsed(discount, customer.user) ? { reason: 'already-used' } : discount
 }
 
-/** Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all valid. */
+/**
+ * Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all
+ * valid.
+ */
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const subtotal = computeSubtotal(intent)
   const { total: shown, discountCode, shippingMethod } = intent.terms
@@ -184,7 +194,10 @@ export function insert(
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
 
-/** Adds an intent's personal data to a new order. An erased account's data is kept only while the order is open. */
+/**
+ * Adds an intent's personal data to a new order. An erased account's data is kept only while the order is
+ * open.
+ */
 function withPersonal(
   tables: OrderRows,
   order: OrderRecord,
@@ -194,8 +207,8 @@ function withPersonal(
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
   if (Object.keys(personal).length === 0) return order
-  // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters compact it
-  // away.
+  // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters
+  // compact it away.
   tables.erasures.append({ index, guests: [], orders: [] })
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
@@ -205,7 +218,9 @@ function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): strin
   return info === null ? line.title : fullTitle(info)
 }
 
-/** Returns whether the user's account was erased. A guest counts as the account that they later logged in to. */
+/**
+ * Returns whether the user's account was erased. A guest counts as the account that they later logged in to.
+ */
 export function isErased(tables: OrderRows, user: UserId): boolean {
   return tables.accounts.isErased(tables.addresses.findOwner(user))
 }
@@ -234,7 +249,9 @@ function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined)
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
 }
 
-/** Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order. */
+/**
+ * Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order.
+ */
 export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
   if (order === null) return null
@@ -258,9 +275,9 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
 }
 
 /**
- * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that is
- * unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and returns a null result.
- * An order whose placement `wasSkipped` is refused in any case.
+ * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that
+ * is unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and
+ * returns a null result. An order whose placement `wasSkipped` is refused in any case.
  */
 export function applyOrderRefuse(
   tables: OrderRows,
@@ -276,8 +293,8 @@ export function applyOrderRefuse(
 }
 
 /**
- * Marks a refused order as refused late, once, which publishes `order.changed`. `contact` is for an order that was refused
- * by its evidence alone.
+ * Marks a refused order as refused late, once, which publishes `order.changed`. `contact` is for an order
+ * that was refused by its evidence alone.
  */
 export function applyLateRefusal(
   tables: OrderRows,
@@ -305,7 +322,10 @@ function putDeadline(tables: OrderRows, id: OrderId, withinMs: number, atMs: num
   return formatInstant(atMs + withinMs)
 }
 
-/** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for its method. Returns the order's `payBy`. */
+/**
+ * Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for
+ * its method. Returns the order's `payBy`.
+ */
 export function startDeadline(
   tables: OrderRows,
   { id, terms }: { readonly id: OrderId; readonly terms: Pick<OrderIntent['terms'], 'paymentMethod'> },
@@ -330,7 +350,10 @@ export function startConfirmation(
   return withinMs === null ? {} : { confirmBy: putDeadline(tables, id, withinMs, atMs) }
 }
 
-/** Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses its code. */
+/**
+ * Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses
+ * its code.
+ */
 export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
   const { atMs, index } = position
   const at = formatInstant(atMs)

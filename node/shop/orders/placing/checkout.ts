@@ -37,7 +37,10 @@ function hashParts(parts: readonly unknown[]): string {
   return hashOnce('sha256', JSON.stringify(parts), 'hex')
 }
 
-/** Derives the order id from the user and the idempotency key, so every retry on any node names the same order. */
+/**
+ * Derives the order id from the user and the idempotency key, so every retry on any node names the same
+ * order.
+ */
 export function computeOrderId(user: UserId, key: string): OrderId {
   return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
 }
@@ -45,14 +48,20 @@ export function computeOrderId(user: UserId, key: string): OrderId {
 /** The fields of a checkout request that its hash covers, in canonical order. */
 const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.keys(choiceFields)]
 
-/** Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't affect it. */
+/**
+ * Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't
+ * affect it.
+ */
 function requestHash(request: OrderRequest): string {
   const parts = ['order-request', JSON.stringify(request, hashedFields)]
   // The list of fields also filters the keys of the metadata.
   return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
 }
 
-/** Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches all. */
+/**
+ * Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches
+ * all.
+ */
 export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
   return bodyHash === '' || bodyHash === requestHash(request)
 }
@@ -74,11 +83,14 @@ type CheckoutInput = {
 
 type Proposal = {
   readonly intent: OrderIntent
-  /** The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if there is none. */
+  /**
+   * The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if
+   * there is none.
+   */
   readonly evidence: OrderIntent | null
   /**
-   * True if the cart is empty, changed or already sold. The order will be refused, unless this is a retry of one that is
-   * already committed.
+   * True if the cart is empty, changed or already sold. The order will be refused, unless this is a retry of
+   * one that is already committed.
    */
   readonly isRefusal: boolean
 }
@@ -99,12 +111,16 @@ function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['cat
   })
 }
 
-/** Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current prices. */
+/**
+ * Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current
+ * prices.
+ */
 function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }: CheckoutInput): PricedCart {
   const current = priceLines(lines, catalog)
   const shown = decodeCartToken(request.hash)
   const atShown = atShownPrices(current, shown.prices)
-  // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as repriced.
+  // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as
+  // repriced.
   const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
   const seenHash = cartHash(priced, currency)
   const matchesShown = priced.length > 0 && seenHash === shown.hash
@@ -119,7 +135,10 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
 
-/** Finds an earlier order of the exact cart that the shopper saw, so the new order is refused as `already-sold`. */
+/**
+ * Finds an earlier order of the exact cart that the shopper saw, so the new order is refused as
+ * `already-sold`.
+ */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   for (const { lines, tags, dots } of document.ordered()) {
     const { matchesShown, ...seen } = priceAsShown(lines, input)
@@ -139,8 +158,8 @@ function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['te
 }
 
 /**
- * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw, but this replica may
- * still be missing cart entries that explain the difference.
+ * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw, but this
+ * replica may still be missing cart entries that explain the difference.
  * @throws `too-large` if the cart exceeds an order's limits
  */
 export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
@@ -214,14 +233,16 @@ export function pendingOrder(intent: OrderIntent): OrderRecord {
   }
 }
 
-/** Returns the order with the personal data in `known` added. Orders returned by log commands lack that data. */
+/**
+ * Returns the order with the personal data in `known` added. Orders returned by log commands lack that data.
+ */
 export function withContact(order: OrderRecord, known: PersonalData): OrderRecord {
   return { ...pickPersonalData(known), ...order }
 }
 
 /**
- * Returns a committed order with its intent's personal data. `tags` are the cart entries that it bought. If another home
- * server's intent won, this one's line metadata may belong to other lines, and is left out.
+ * Returns a committed order with its intent's personal data. `tags` are the cart entries that it bought. If
+ * another home server's intent won, this one's line metadata may belong to other lines, and is left out.
  */
 export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
   if (intent.lineMetadata === undefined) return withContact(order, intent)
@@ -238,8 +259,8 @@ export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent:
 }
 
 /**
- * Converts a committed order to the outcome that carts record. `tags` are the ids of the cart entries that the committed
- * order bought, which may differ from those in this node's intent.
+ * Converts a committed order to the outcome that carts record. `tags` are the ids of the cart entries that
+ * the committed order bought, which may differ from those in this node's intent.
  */
 export function toOrderOutcome(
   order: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },

@@ -41,7 +41,9 @@ export const orderIntentSchema = z.object({
   dots: z.array(text().max(200)).max(5_000),
   ...orderDetailsSchema.shape,
   catalogVersion: z.int().min(0),
-  /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
+  /**
+   * The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order.
+   */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
   createdAtMs: z.number().min(0),
   terms: z.object({

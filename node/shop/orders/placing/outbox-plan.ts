@@ -1,6 +1,8 @@
 import type { OrderId } from '../../../util/ids.ts'
 
-/** The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream. */
+/**
+ * The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream.
+ */
 export const sendsInFlightMax = 256
 
 /** The scheduling state of an order in the outbox. */

@@ -11,25 +11,39 @@ import { planOutbox, type OutboxEntry } from './outbox-plan.ts'
 import { proposeLateRefusal, proposeOrder, type OrderResult } from './propose.ts'
 
 const attemptTimeoutMs = 5_000
-/** The most pending orders that the outbox tracks in memory. Further ones wait in their carts until there is room. */
+/**
+ * The most pending orders that the outbox tracks in memory. Further ones wait in their carts until there is
+ * room.
+ */
 const trackedOrdersMax = 10_000
 
-/** The cluster status reports the outbox as behind once an order is pending this long. It outlasts an election. */
+/**
+ * The cluster status reports the outbox as behind once an order is pending this long. It outlasts an
+ * election.
+ */
 const overdueAfterMs = 5_000
 
 type Task = OutboxEntry & {
   readonly user: UserId
-  /** This order's intents, by request hash; a reused idempotency key yields several. The first one applied wins. */
+  /**
+   * This order's intents, by request hash; a reused idempotency key yields several. The first one applied
+   * wins.
+   */
   readonly intents: Map<string, OrderIntent>
   failures: number
   result: OrderResult | null
-  /** What the first request that waited here was told. Null if none was, as after a restart or on another replica. */
+  /**
+   * What the first request that waited here was told. Null if none was, as after a restart or on another
+   * replica.
+   */
   response: 'pending' | 'result' | null
   readonly waiters: Set<Waiter>
 }
 type Waiter = (order: OrderRecord | null) => void
 
-/** A transactional outbox: proposes each pending order, with backoff, until it commits, then updates its cart. */
+/**
+ * A transactional outbox: proposes each pending order, with backoff, until it commits, then updates its cart.
+ */
 export class Outbox {
   readonly #context: OrderContext
   readonly #carts: CartService
@@ -87,7 +101,9 @@ export class Outbox {
     throw new SoukError('overloaded', 'too many orders are pending', {}, { retryAfterSeconds: 2 })
   }
 
-  /** Tracks an intent found in a cart. If the outbox is full, skips it until anti-entropy reports it again. */
+  /**
+   * Tracks an intent found in a cart. If the outbox is full, skips it until anti-entropy reports it again.
+   */
   trackIfRoom(intent: OrderIntent): void {
     if (this.#context.clock.isStopped) return
     if (this.#tasks.has(intent.id) || this.#tasks.size < trackedOrdersMax) this.track(intent)
@@ -130,7 +146,9 @@ export class Outbox {
     this.#setResult(task, { order, tags: this.#context.stores.shop.orders.getSoldTags(order.id) })
   }
 
-  /** Makes an order that is waiting for a retry due immediately, such as after its cancellation was committed. */
+  /**
+   * Makes an order that is waiting for a retry due immediately, such as after its cancellation was committed.
+   */
   retryNow(order: OrderId): void {
     const task = this.#tasks.get(order)
     if (task?.stage !== 'open') return
@@ -199,7 +217,8 @@ export class Outbox {
     try {
       await this.#carts.applyOrderOutcome(task.user, order, toOrderOutcome(result.order, result.tags))
     } finally {
-      // Wake the waiting requests even if updating the cart failed, because the order is committed either way.
+      // Wake the waiting requests even if updating the cart failed, because the order is committed either
+      // way.
       for (const wake of task.waiters) wake(result.order)
     }
     // The outbox row stays until this commits, so that no crash leaves the shopper untold.
@@ -213,7 +232,8 @@ export class Outbox {
   }
 
   #onFailure(task: Task, stage: 'proposing' | 'completing', error: unknown): void {
-    // Ignore the failure if the task is at a later stage: its result arrived through the log during this attempt.
+    // Ignore the failure if the task is at a later stage: its result arrived through the log during this
+    // attempt.
     if (this.#context.clock.isStopped || task.stage !== stage) return
     const { clock, random, logger } = this.#context
     const { order } = task

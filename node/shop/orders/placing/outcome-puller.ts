@@ -14,16 +14,22 @@ import type { OrderTable, OrderContext } from '../orders-table.ts'
 import { toOrderOutcome } from './checkout.ts'
 
 const outcomesPerPageMax = 500
-/** The size limit of one page of order outcomes. Only the ids of sold cart entries (up to 5,000 per order) count. */
+/**
+ * The size limit of one page of order outcomes. Only the ids of sold cart entries (up to 5,000 per order)
+ * count.
+ */
 const pageSizeBytesMax = frameSizeBytesMax / 4
-/** How often a non-voter asks for outcomes while shoppers listen for events there. Otherwise it awaits the announcement. */
+/**
+ * How often a non-voter asks for outcomes while shoppers listen for events there. Otherwise it awaits the
+ * announcement.
+ */
 const pollIntervalMs = 200
 
 type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
 
 /**
- * Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home server. Calls
- * `onApplied` for each page after its outcomes are in the carts.
+ * Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home
+ * server. Calls `onApplied` for each page after its outcomes are in the carts.
  */
 export function followOrderOutcomes(
   context: OrderContext,
@@ -34,12 +40,13 @@ export function followOrderOutcomes(
   const { orders } = stores.shop
   carts.sold.findApplied = (tag) => orders.soldTo(tag)
   log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
-  // A voter looks up sales in its own rows, so its watermark needs no disk. If it becomes a non-voter, it pulls the sales
-  // after the stored one.
+  // A voter looks up sales in its own rows, so its watermark needs no disk. If it becomes a non-voter, it
+  // pulls the sales after the stored one.
   let processedIndex = orders.newestIndex()
   /**
-   * Returns the watermark after a page. A node that is far behind skips the rest, because asking the voters about each cart
-   * at its next use is less work. It never skips an outcome that a listening shopper has yet to get.
+   * Returns the watermark after a page. A node that is far behind skips the rest, because asking the voters
+   * about each cart at its next use is less work. It never skips an outcome that a listening shopper has yet
+   * to get.
    */
   const skipFrom = (pageIndex: LogIndex): LogIndex => {
     if (puller.target - pageIndex <= limits.logEntriesMax) return pageIndex
@@ -60,8 +67,8 @@ export function followOrderOutcomes(
       if (clock.isStopped) return
       onApplied(items)
       const watermark = skipFrom(throughIndex)
-      // Save the watermark only with or after this page's sales, so that a crash can't lose an outcome. A voter saves it
-      // only while it is ahead of its rows, which tells `souk recover` what this node lacks.
+      // Save the watermark only with or after this page's sales, so that a crash can't lose an outcome. A
+      // voter saves it only while it is ahead of its rows, which tells `souk recover` what this node lacks.
       if (!carts.sold.appliesLog() || watermark > orders.newestIndex())
         await homes.commit.writeLater(() => stores.local.sales.setWatermark(watermark))
       processedIndex = Math.max(processedIndex, watermark)
@@ -73,8 +80,8 @@ export function followOrderOutcomes(
 }
 
 /**
- * Passes a refused intent to the outbox if its request has ended by now. The outcome removes the intent from the cart, and
- * the home server that should mark the refusal as late may be gone for good.
+ * Passes a refused intent to the outbox if its request has ended by now. The outcome removes the intent from
+ * the cart, and the home server that should mark the refusal as late may be gone for good.
  */
 function reportLateRefusal(
   { clusterTime, nodeConfig }: OrderContext,
@@ -86,7 +93,10 @@ function reportLateRefusal(
       carts.intentPending.emit(intent)
 }
 
-/** Applies an order's outcome to its cart. A corrupt or full cart is logged and skipped, so it blocks no others. */
+/**
+ * Applies an order's outcome to its cart. A corrupt or full cart is logged and skipped, so it blocks no
+ * others.
+ */
 async function applyOutcome(context: OrderContext, carts: CartService, item: OrderUpdate): Promise<void> {
   const { logger } = context
   const { user, order, tags } = item

@@ -6,15 +6,16 @@ import { omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderContext } from '../orders-table.ts'
 
 /**
- * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries that this node
- * proposed, if another home server proposed the same order first.
+ * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries
+ * that this node proposed, if another home server proposed the same order first.
  */
 export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly Tag[] }
 
 /**
- * Proposes an order and returns its committed result. Idempotent per order id. Throws like `LogClient.propose`. `evidence`
- * is the part of the intent that shows why it should be refused, such as a line with an outdated price. It is proposed
- * first; the full intent follows only if the order is not refused.
+ * Proposes an order and returns its committed result. Idempotent per order id. Throws like
+ * `LogClient.propose`. `evidence` is the part of the intent that shows why it should be refused, such as a
+ * line with an outdated price. It is proposed first; the full intent follows only if the order is not
+ * refused.
  */
 export async function proposeOrder(
   { log, clock, stores: { shop } }: OrderContext,
@@ -29,7 +30,8 @@ export async function proposeOrder(
   const refusalId = `order-refuse:${intent.id}` as CommandId
   const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
-  // The command itself never fails: it places or refuses. So a conflict means that the voters have skipped it.
+  // The command itself never fails: it places or refuses. So a conflict means that the voters have skipped
+  // it.
   const refuseSkipped = async (error: unknown) => {
     if (!isSoukError(error) || error.code !== 'conflict') throw error
     const id = `order-skipped:${intent.id}` as CommandId

@@ -1,13 +1,17 @@
 /**
- * Keeps refused orders small. A refusal must be committed to the log, so that no other home server can place an order under
- * the same idempotency key. But the stored refusal needs neither the whole cart nor the contact details.
+ * Keeps refused orders small. A refusal must be committed to the log, so that no other home server can place
+ * an order under the same idempotency key. But the stored refusal needs neither the whole cart nor the
+ * contact details.
  */
 
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 
-/** The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go unreported. */
+/**
+ * The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go
+ * unreported.
+ */
 export const evidenceLinesMax = 10
 
 /** Returns the intent without lines, cart entries, choices, total and personal data. */
@@ -17,7 +21,8 @@ export function stripIntent(intent: OrderIntent): OrderIntent {
 }
 
 /**
- * Returns the part of an intent that proves that it must be refused, for `order.refuse`, or null if there is none.
+ * Returns the part of an intent that proves that it must be refused, for `order.refuse`, or null if there is
+ * none.
  * @param isSold Whether the cart records that another order bought the intent's entries.
  */
 export function findEvidence(
@@ -33,14 +38,17 @@ export function findEvidence(
     if (info?.status !== 'active') unavailable.push(line)
     else if (info.price !== line.unitPrice) repriced.push(line)
   }
-  // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason `not-for-sale`.
+  // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason
+  // `not-for-sale`.
   const lines = [...unavailable, ...repriced]
     .slice(0, evidenceLinesMax)
     .map((line) => ({ ...line, title: '' }))
   return lines.length === 0 ? null : { ...stripIntent(intent), lines }
 }
 
-/** Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices. */
+/**
+ * Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices.
+ */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
   const changed = new Set(changes.map(({ variant }) => variant))
   return { ...stripIntent(intent), lines: intent.lines.filter(({ variant }) => changed.has(variant)) }

@@ -1,4 +1,7 @@
-/** Refuses orders for sold-out variants by a linearizable read, so that a flash sale's losers cost the log nothing. */
+/**
+ * Refuses orders for sold-out variants by a linearizable read, so that a flash sale's losers cost the log
+ * nothing.
+ */
 
 import { z } from 'zod'
 import type { OrderIntent } from '../../../../crdt/types.ts'
@@ -30,7 +33,10 @@ export function handleSoldOutQuery({ log, shop }: OrderContext): void {
   }))
 }
 
-/** Returns whether this node expects the log to refuse the intent, because a variant is or recently was sold out. */
+/**
+ * Returns whether this node expects the log to refuse the intent, because a variant is or recently was sold
+ * out.
+ */
 export function mayBeSoldOut(
   { shop: { availability } }: OrderContext,
   { lines, terms }: OrderIntent,
@@ -43,8 +49,8 @@ export function mayBeSoldOut(
 
 /**
  * Returns the committed order with the intent's id, which may have bought the last unit itself.
- * @throws `out-of-stock` if there is none and a variant is sold out; `no-primary`; otherwise an error for which
- * `readAvailabilityIndex` returns the index with which to send the request again
+ * @throws `out-of-stock` if there is none and a variant is sold out; `no-primary`; otherwise an error for
+ * which `readAvailabilityIndex` returns the index with which to send the request again
  */
 export async function checkSoldOut(
   { log }: OrderContext,
@@ -64,7 +70,10 @@ export async function checkSoldOut(
   throw new SoukError('precondition-failed', 'the stock has changed', { availabilityIndex })
 }
 
-/** Returns the voters' availability index if `checkSoldOut` threw the error because nothing is sold out, otherwise null. */
+/**
+ * Returns the voters' availability index if `checkSoldOut` threw the error because nothing is sold out,
+ * otherwise null.
+ */
 export function readAvailabilityIndex(error: unknown): LogIndex | null {
   const index =
     isSoukError(error) && error.code === 'precondition-failed' ? error.data['availabilityIndex'] : null

@@ -1,4 +1,7 @@
-/** Limits what one client's orders can take before they are paid or shipped, against denial of inventory (OWASP OAT-021). */
+/**
+ * Limits what one client's orders can take before they are paid or shipped, against denial of inventory
+ * (OWASP OAT-021).
+ */
 
 import { sumByVariant } from '../../../../crdt/lines.ts'
 import type { OrderIntent } from '../../../../crdt/types.ts'
@@ -10,7 +13,10 @@ import type { UnpaidLimit } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
-/** Returns what an order takes that can run out: tracked units that are not oversold, and a use of a limited code. */
+/**
+ * Returns what an order takes that can run out: tracked units that are not oversold, and a use of a limited
+ * code.
+ */
 export function listUnpaidItems(
   tables: OrderRows,
   { lines }: OrderIntent,
@@ -23,7 +29,9 @@ export function listUnpaidItems(
   return [...units, { kind: 'discount', item: String(discount.id), count: 1 }]
 }
 
-/** Returns the limit on units if the order would exceed it. The result does not depend on what is in stock. */
+/**
+ * Returns the limit on units if the order would exceed it. The result does not depend on what is in stock.
+ */
 export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): UnpaidLimit | null {
   const { client } = intent.terms
   if (client === undefined) return null
@@ -34,7 +42,9 @@ export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): Unpaid
   return taken + wanted > max ? { limit: 'units', max } : null
 }
 
-/** Returns the limit on scarce variants or on uses of the code, if an order that is in stock would exceed it. */
+/**
+ * Returns the limit on scarce variants or on uses of the code, if an order that is in stock would exceed it.
+ */
 export function checkUnpaidShares(
   tables: OrderRows,
   intent: OrderIntent,

@@ -9,8 +9,9 @@ export type UnpaidItem = {
 }
 
 /**
- * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and `unpaid_totals`, with the sums
- * for each client. No other table names an order's client. The key is the order's log index, so that new rows share a page.
+ * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and
+ * `unpaid_totals`, with the sums for each client. No other table names an order's client. The key is the
+ * order's log index, so that new rows share a page.
  */
 export class UnpaidTable {
   readonly #connection: Connection

@@ -1,7 +1,7 @@
 /**
- * Keyset pagination over `orders`. A page is read in slices: each walks one index in the order of the list, and checks the
- * filters order by order. Each statement names its index: SQLite has no statistics here, and its own choice may read or sort
- * the whole table.
+ * Keyset pagination over `orders`. A page is read in slices: each walks one index in the order of the list,
+ * and checks the filters order by order. Each statement names its index: SQLite has no statistics here, and
+ * its own choice may read or sort the whole table.
  */
 
 import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
@@ -16,23 +16,34 @@ import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '../
 import { paymentMethodSchema } from '../payment-methods.ts'
 import { createSearch, type Search } from './order-search.ts'
 
-/** The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms). */
+/**
+ * The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms).
+ */
 export const sliceLengths = { first: 1_000, later: 10_000 }
 /** A page of a search ends after this many slices of whole orders, about half a second. */
 export const searchSlicesMax = 6
 /** Marks a cursor that is within the pass `customer`. */
 const customerPrefix = 'c_'
-/** A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the limit. */
+/**
+ * A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the
+ * limit.
+ */
 const pageSizeBytesMax = 2_000_000
 
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
 const createdAt = `json_extract(json, '$.createdAt')`
 const isOpen = `status IN ('placed', 'paid')`
-/** `held` for an open order with a hold, or else how it has yet to be paid: `no-parcel`, its method, `none` without one, or `paid` if nothing is due. */
+/**
+ * `held` for an open order with a hold, or else how it has yet to be paid: `no-parcel`, its method, `none`
+ * without one, or `paid` if nothing is due.
+ */
 const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
   AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
   ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid'))`
-/** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
+/**
+ * A deleted order is listed only if the shop owes something for it after all. The status spares most orders
+ * the parsing.
+ */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL
   OR json ->> 'payment' IS NOT NULL)`
 
@@ -59,8 +70,8 @@ type Filter = {
   readonly table?: 'order_contacts'
   readonly index: string
   /**
-   * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists orders in log
-   * order.
+   * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists
+   * orders in log order.
    */
   readonly expression: string
   readonly keys: readonly Value[]
@@ -72,7 +83,10 @@ type Filter = {
 }
 /** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
 type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
-/** A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the rest. */
+/**
+ * A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the
+ * rest.
+ */
 type Pass = 'customer' | 'rest'
 type Position = { pass: Pass; cursor: string | undefined }
 type Conditions = { readonly filters: readonly Filter[]; readonly search: Search | null }
@@ -203,7 +217,10 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   return filters
 }
 
-/** Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log order. */
+/**
+ * Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log
+ * order.
+ */
 function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan): LogIndex[] {
   const { limit, after, oldest = false } = scan
   const range = oldest
@@ -223,10 +240,14 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
   return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
 }
 
-/** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */
+/**
+ * Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by
+ * `createdAt` and id.
+ */
 function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
   const { limit, cursor, oldest = false } = query
-  // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time range.
+  // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time
+  // range.
   const few = filters
     .values()
     .map((filter) => scanByLogIndex(reader, filter, { limit }))
@@ -246,8 +267,8 @@ function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): L
   let { from = '', to = '~' } = query
   let ties: LogIndex[] = []
   if (cursor !== undefined) {
-    // Scan twice, because SQLite can seek by only one bound per side: first the remaining orders with the cursor's
-    // timestamp, then the rest of the period.
+    // Scan twice, because SQLite can seek by only one bound per side: first the remaining orders with the
+    // cursor's timestamp, then the rest of the period.
     const { key, id } = decodeCursor(listName(query), 'string', cursor)
     const at = String(key)
     if (from <= at && at < to)
@@ -264,21 +285,26 @@ function isByTime({ from, to }: Query): boolean {
   return from !== undefined || to !== undefined
 }
 
-/** Returns the name stored in a page cursor. A cursor from another sort order or timeline has a different name. */
+/**
+ * Returns the name stored in a page cursor. A cursor from another sort order or timeline has a different
+ * name.
+ */
 function listName(query: Query): string {
   const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest === true ? '-oldest' : ''}`
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
-/** Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match. */
+/**
+ * Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match.
+ */
 function findCandidates(reader: Reader, filters: readonly Filter[], query: Query, pass: Pass): LogIndex[] {
   const { limit } = query
   if (isByTime(query)) return scanByTime(reader, filters, query)
   const after =
     query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
   const { oldest = false } = query
-  // Each filter's index contains all matches, so scan each and use the most selective: the one whose `limit` entries cover
-  // the longest range of the log.
+  // Each filter's index contains all matches, so scan each and use the most selective: the one whose `limit`
+  // entries cover the longest range of the log.
   const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
   let best: LogIndex[] | null = null
   for (const filter of filters.length === 0 ? [undefined] : filters) {
@@ -300,7 +326,9 @@ function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null)
   return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
 }
 
-/** Returns the first `limit` of the given orders that pass the filters, and the search's test for this pass. */
+/**
+ * Returns the first `limit` of the given orders that pass the filters, and the search's test for this pass.
+ */
 function selectMatches(
   reader: Reader,
   { filters, search }: Conditions,
@@ -331,7 +359,10 @@ function readRow(reader: Reader, index: LogIndex): OrderRow {
   return reader.one<OrderRow>(sql, index) as OrderRow
 }
 
-/** Returns the order whose number the search text is, such as `123` for S-000123, if it passes the other filters. */
+/**
+ * Returns the order whose number the search text is, such as `123` for S-000123, if it passes the other
+ * filters.
+ */
 function findNumbered(reader: Reader, filters: readonly Filter[], query: Query): LogIndex | null {
   const { q = '', from = '', to = '~' } = query
   const number = parseOrderNumber(q)

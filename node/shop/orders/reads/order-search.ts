@@ -1,4 +1,7 @@
-/** The text search of order lists. It compiles the words to patterns, because normalizing each order takes several times as long. */
+/**
+ * The text search of order lists. It compiles the words to patterns, because normalizing each order takes
+ * several times as long.
+ */
 
 import type { Contact } from '../../../../crdt/order-details.ts'
 import type { Reader } from '../../../core/state/reports/report.ts'
@@ -73,7 +76,10 @@ function parseWord(reader: Reader, text: string): Word {
 
 /** Two disjoint tests of an order's stored columns. A missing column is empty. */
 export type Search = {
-  /** The contact, the note and the tracking numbers contain every word. This needs no row of `orders`, so it is several times as fast. */
+  /**
+   * The contact, the note and the tracking numbers contain every word. This needs no row of `orders`, so it
+   * is several times as fast.
+   */
   readonly byCustomer: (contact: string, note: string, tracking: string) => boolean
   /** The order contains every word, but those alone don't. */
   readonly byRest: (contact: string, note: string, tracking: string, json: string) => boolean
@@ -86,14 +92,16 @@ function joinDetails(contact: string, note: string, tracking: string): string {
 }
 
 /**
- * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, metadata, a tracking
- * number, or a line's title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
+ * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note,
+ * metadata, a tracking number, or a line's title or SKU. Case and accents are ignored. An account's whole
+ * e-mail address also matches the orders of that account.
  */
 export function createSearch(reader: Reader, q: string): Search {
   // The separators include every character that JSON escapes, so a word looks the same in JSON text.
   const texts = new Set(q.split(/[\s,"\\\p{Cc}]+/u).filter((text) => fold(text) !== ''))
   const words = [...texts].map((text) => parseWord(reader, text))
-  // Parsing costs more than reading the row, so both tests first rule out the orders whose stored text lacks a word.
+  // Parsing costs more than reading the row, so both tests first rule out the orders whose stored text lacks
+  // a word.
   const byCustomer: Search['byCustomer'] = (contact, note, tracking) =>
     words.every(
       ({ pattern, jsonPattern }) =>

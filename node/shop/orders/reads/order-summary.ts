@@ -6,7 +6,10 @@ import { countOrders } from './order-pages.ts'
 
 /** Most hours in a summary: about two months. */
 const hoursMax = 1_500
-/** The most orders from which best sellers are computed. Each takes about 5 µs, and the dashboard waits for them. */
+/**
+ * The most orders from which best sellers are computed. Each takes about 5 µs, and the dashboard waits for
+ * them.
+ */
 export const rankedOrdersMax = 50_000
 const ordersPerStep = 1_000
 const bestSellersMax = 8
@@ -15,7 +18,10 @@ type Ranking = Pick<OrderSummary, 'best' | 'lookedAt' | 'isComplete'>
 
 type LinesRow = { lines: string; history: string | null }
 
-/** Returns the lines of an order of which the shopper keeps units, with those units and their value after the discount. */
+/**
+ * Returns the lines of an order of which the shopper keeps units, with those units and their value after the
+ * discount.
+ */
 function listKept(row: LinesRow) {
   const [lines, priced] = JSON.parse(row.lines) as [OrderRecord['lines'], Totals['lines'] | null]
   const kept = lines.map((line, index) => {
@@ -31,7 +37,10 @@ function listKept(row: LinesRow) {
   return kept.filter(({ quantity }) => quantity > 0)
 }
 
-/** Ranks the variants of the latest orders since the hour `from` by revenue, less discounts and returned units. */
+/**
+ * Ranks the variants of the latest orders since the hour `from` by revenue, less discounts and returned
+ * units.
+ */
 function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
   const latestSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
     WHERE json_extract(json, '$.createdAt') >= ? ORDER BY json_extract(json, '$.createdAt') DESC LIMIT ?`

@@ -28,7 +28,10 @@ import { summaryReport } from './order-summary.ts'
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
 const staleTimeoutMs = 1_000
-/** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
+/**
+ * Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order
+ * list.
+ */
 const pendingTimeoutMs = 700
 /** After this time without a match, a search returns an empty page with a cursor. */
 const searchMs = 3_000
@@ -49,7 +52,10 @@ const summaryQuery = query('order-summary', {
   response: orderSummarySchema,
 })
 
-/** Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter it. */
+/**
+ * Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter
+ * it.
+ */
 function isLookup({ user, number, payment, open, review, q, from, to }: OrderPageQuery): boolean {
   return (user ?? number) !== undefined && (payment ?? open ?? review ?? q ?? from ?? to) === undefined
 }
@@ -75,7 +81,10 @@ export class OrderReads {
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
 
-  /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
+  /**
+   * Returns the committed order by a linearizable read, or null.
+   * @throws `no-primary`, `overloaded`
+   */
   async getCommitted(id: OrderId, timeoutMs = linearizableTimeoutMs): Promise<OrderRecord | null> {
     return await this.#context.log.query(orderQuery, { order: id }, { timeoutMs })
   }
@@ -99,7 +108,8 @@ export class OrderReads {
     )
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
     const pending = wantsPending ? await this.#pending(user) : []
-    // Listing only pending orders needs no page of committed ones, because pending orders are stored in carts.
+    // Listing only pending orders needs no page of committed ones, because pending orders are stored in
+    // carts.
     if (status === 'pending') {
       const { orders, stale } = await this.#stillPending(pending)
       return { items: orders.slice(0, limit), next: null, stale }
@@ -112,8 +122,8 @@ export class OrderReads {
     const page = committed.value
     const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
-    // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise be listed
-    // twice: here as pending, and on a later page as committed.
+    // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise
+    // be listed twice: here as pending, and on a later page as committed.
     const first = page.next === null ? others : (await this.#stillPending(others)).orders
     return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
   }
@@ -173,7 +183,10 @@ export class OrderReads {
     return access === 'email' ? { ...order, user, isMatchedByEmail: true } : { ...order, user }
   }
 
-  /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */
+  /**
+   * Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a
+   * voter.
+   */
   async #read<Response>(
     ask: (options: QueryOptions) => Promise<Response>,
     readLocal: () => Response | Promise<Response>,

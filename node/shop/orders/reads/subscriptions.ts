@@ -5,18 +5,21 @@ import type { OrderRecord, OrderUpdate } from '../order.ts'
 import type { OrderContext } from '../orders-table.ts'
 import type { OrderReads } from './reads.ts'
 
-/** The most changed orders read from voters at once. It is low, so that these reads don't delay client requests. */
+/**
+ * The most changed orders read from voters at once. It is low, so that these reads don't delay client
+ * requests.
+ */
 const concurrentReadsMax = 8
 /**
- * The most changed orders that wait to be read from a voter; further ones are dropped. The limit allows one order for each
- * event stream that a node can have open, plus one page of pulled order outcomes.
+ * The most changed orders that wait to be read from a voter; further ones are dropped. The limit allows one
+ * order for each event stream that a node can have open, plus one page of pulled order outcomes.
  */
 const waitingMax = 2_500
 const retryDelayMs = 1_000
 
 /**
- * Notifies the shoppers connected to this node of order changes that it did not apply itself, because it is a non-voter or
- * installed a snapshot. Reads each such order from a voter.
+ * Notifies the shoppers connected to this node of order changes that it did not apply itself, because it is a
+ * non-voter or installed a snapshot. Reads each such order from a voter.
  */
 export class OrderSubscriptions {
   readonly #context: OrderContext
@@ -38,7 +41,8 @@ export class OrderSubscriptions {
     for (const update of updates) {
       if (!this.#context.userEvents.hasListener(update.user)) continue
       const own = shop.replicationMode() === 'log' ? shop.orders.get(update.order) : null
-      // Notify at once if the order is stored locally. That may repeat a notification, but `notify` drops duplicates.
+      // Notify at once if the order is stored locally. That may repeat a notification, but `notify` drops
+      // duplicates.
       if (own !== null) this.#notify(own)
       else this.#enqueue(update)
     }

@@ -1,4 +1,7 @@
-/** The review after a restore or recovery: the shop does nothing by itself for an older order until staff release it. */
+/**
+ * The review after a restore or recovery: the shop does nothing by itself for an older order until staff
+ * release it.
+ */
 
 import type { EntryPosition } from '../../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
@@ -18,8 +21,8 @@ import type { OrderRows } from '../orders-table.ts'
 export const orderReleased = effect<OrderRecord>()
 
 /**
- * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in carts. Its work
- * grows with the open orders, so the node must be stopped. Idempotent.
+ * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in
+ * carts. Its work grows with the open orders, so the node must be stopped. Idempotent.
  */
 export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void {
   const { orders, deadlines, invoices } = tables
@@ -70,7 +73,10 @@ export function applyRelease(
   return succeeded(omitPersonalData(after), orderReleased(completeErasure(tables, after, index)))
 }
 
-/** Ends the review for the orders that are not listed, unless one still is. Returns whether the review is over. */
+/**
+ * Ends the review for the orders that are not listed, unless one still is. Returns whether the review is
+ * over.
+ */
 export function applyReviewEnd({ orders: { review } }: OrderRows): ApplyOutcome<boolean> {
   if (review.count(1) > 0) return succeeded(false)
   review.setThroughIndex(null)

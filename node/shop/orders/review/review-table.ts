@@ -15,7 +15,9 @@ export class ReviewTable {
     this.#meta = meta
   }
 
-  /** Returns the log index of the last change of an order before the restore, or null if no review is open. */
+  /**
+   * Returns the log index of the last change of an order before the restore, or null if no review is open.
+   */
   throughIndex(): LogIndex | null {
     return this.#meta.get<LogIndex | null>('review_index', null)
   }
@@ -33,7 +35,10 @@ export class ReviewTable {
     return this.#connection.numbers(`SELECT count(*) FROM (SELECT 1 ${listed})`, max)[0]!
   }
 
-  /** Returns all orders for which the shop owes goods or money, or awaits the rest of a payment. It is not bounded. */
+  /**
+   * Returns all orders for which the shop owes goods or money, or awaits the rest of a payment. It is not
+   * bounded.
+   */
   listUnfinished(): OrderId[] {
     const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
       UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment

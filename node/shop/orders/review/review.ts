@@ -19,7 +19,10 @@ const listQuery = query('review-orders', {
   response: z.array(orderIdSchema),
 })
 
-/** Lets staff end the review that follows a restore or recovery. All methods throw `no-primary`, and changes `outcome-unknown`. */
+/**
+ * Lets staff end the review that follows a restore or recovery. All methods throw `no-primary`, and changes
+ * `outcome-unknown`.
+ */
 export class ReviewService {
   readonly #context: OrderContext
 
@@ -37,7 +40,10 @@ export class ReviewService {
     return await this.#context.log.query(stateQuery, {}, { isLinearizable })
   }
 
-  /** Releases orders. Idempotent. @throws `not-found`, `conflict` for an invoice without a seller */
+  /**
+   * Releases orders. Idempotent.
+   * @throws `not-found`, `conflict` for an invoice without a seller
+   */
   async release(ids: readonly OrderId[], release: Release): Promise<void> {
     for (let at = 0; at < ids.length; at += batchMax) {
       const batch = ids.slice(at, at + batchMax)

@@ -9,7 +9,10 @@ import { countShipped, hasShipment, listShipments, type LineUnits } from './ship
 
 type Line = OrderRecord['lines'][number]
 
-/** Returns the lines with the units that the stock lacks now. Earlier lines of a variant come first. Call it before the order takes them. */
+/**
+ * Returns the lines with the units that the stock lacks now. Earlier lines of a variant come first. Call it
+ * before the order takes them.
+ */
 export function withBackorders({ availability }: OrderRows, lines: readonly Line[]): Line[] {
   const taken = new Map<Line['variant'], number>()
   return lines.map(({ backordered: _before, ...line }) => {
@@ -25,7 +28,10 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Line
   })
 }
 
-/** Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the catalog don't affect it. */
+/**
+ * Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the
+ * catalog don't affect it.
+ */
 export function planFulfillment(
   tables: OrderRows,
   plain: readonly Line[],
@@ -70,7 +76,9 @@ export function isPartiallyShipped(order: OrderRecord): boolean {
   return isOpenStatus(order.status) && hasShipment(order)
 }
 
-/** Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none. */
+/**
+ * Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none.
+ */
 export function hasParcel(order: OrderRecord): boolean {
   return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
 }
@@ -85,7 +93,10 @@ export function needsDelivery(order: OrderRecord): boolean {
   return hasParcel(order) && !isPickup(order)
 }
 
-/** Returns whether the rest of a partially shipped order was credited, or an open order has nothing to ship and nothing to pay. */
+/**
+ * Returns whether the rest of a partially shipped order was credited, or an open order has nothing to ship
+ * and nothing to pay.
+ */
 export function isReadyToComplete(order: OrderRecord): boolean {
   if (isPartiallyShipped(order)) return listUnshippedLines(order).length === 0
   return isOpenStatus(order.status) && !hasParcel(order) && !isUnpaid(order) && !hasHold(order, 'credited')

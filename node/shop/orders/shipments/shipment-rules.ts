@@ -21,7 +21,10 @@ import {
   type Shipment,
 } from './shipments.ts'
 
-/** Returns the number of the shipment whose tracking a change corrects. A shipped order's last one needs only a revision. */
+/**
+ * Returns the number of the shipment whose tracking a change corrects. A shipped order's last one needs only
+ * a revision.
+ */
 function findCorrected(change: OrderChange, order: OrderRecord): number | undefined {
   const { shipmentNumber, shipment, revision } = change
   if (shipmentNumber !== undefined) return shipmentNumber ?? undefined

@@ -17,7 +17,10 @@ export type Shipment = Tracking & {
   readonly isCancelled: boolean
 }
 
-/** Returns whether a history entry records a shipment. An order that has nothing to send becomes `shipped` without one. */
+/**
+ * Returns whether a history entry records a shipment. An order that has nothing to send becomes `shipped`
+ * without one.
+ */
 export function isShipment({ lines }: HistoryEntry): boolean {
   return lines !== undefined
 }

@@ -3,13 +3,20 @@ import { repeatingTask, yieldToEventLoop } from '../../../util/timing.ts'
 import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
 
-/** The hash of the code that fills and lays out the cached structures. A test fails with the new value when that changes. */
+/**
+ * The hash of the code that fills and lays out the cached structures. A test fails with the new value when
+ * that changes.
+ */
 export const sourceHash = 'eafe6aaa93e7b9d1'
 /** A catalog with fewer row ids is loaded in a tenth of a second, and has no cache. */
 export const cachedRowsMin = 1_000
-/** How often a cache is checked for being due. A burst of changes has ended when one interval has had none. */
+/**
+ * How often a cache is checked for being due. A burst of changes has ended when one interval has had none.
+ */
 export const saveIntervalMs = 2_000
-/** How long a few changes, or changes that never pause, stay unsaved. It is also the delay after a failure. */
+/**
+ * How long a few changes, or changes that never pause, stay unsaved. It is also the delay after a failure.
+ */
 export const saveDelayMsMax = 10 * 60_000
 /** A burst is saved at once if it has changed this share of the rows, and at least `cachedRowsMin / 2`. */
 const burstShare = 0.01
@@ -28,7 +35,10 @@ type Context = {
   readonly findRowsEnd: () => number
 }
 
-/** Keeps a copy of an in-memory structure in a file. No failure of it affects more than the duration of a start. */
+/**
+ * Keeps a copy of an in-memory structure in a file. No failure of it affects more than the duration of a
+ * start.
+ */
 export class StructureCache {
   readonly #context: Context
   readonly #name: string
@@ -48,7 +58,10 @@ export class StructureCache {
     this.#savedAtMs = context.clock.monotonicMs()
   }
 
-  /** The first call starts to restore the structure from the file. Returns a promise until that has ended, otherwise null. */
+  /**
+   * The first call starts to restore the structure from the file. Returns a promise until that has ended,
+   * otherwise null.
+   */
   restore(): Promise<void> | null {
     if (this.#isFirstRestore && this.#context.findRowsEnd() > cachedRowsMin)
       this.#restoring = this.#read()

@@ -1,6 +1,7 @@
 /**
- * The format of a cache file: the size and the CRC-32 of a manifest, the manifest as JSON, and the blocks that it lists.
- * A typed array is one block of its own bytes, so it is read into its final place. Strings are blocks of JSON.
+ * The format of a cache file: the size and the CRC-32 of a manifest, the manifest as JSON, and the blocks
+ * that it lists. A typed array is one block of its own bytes, so it is read into its final place. Strings are
+ * blocks of JSON.
  */
 
 import { crc32 } from 'node:zlib'
@@ -12,7 +13,9 @@ import type { Part } from './parts.ts'
 
 /** A node's cache files. It is injected so that the simulator can replace it. */
 export interface CacheStorage {
-  /** Fills `buffers` with the bytes from `start` on. Resolves to false if the file is missing or ends before. */
+  /**
+   * Fills `buffers` with the bytes from `start` on. Resolves to false if the file is missing or ends before.
+   */
   read(name: string, start: number, buffers: readonly Uint8Array[]): Promise<boolean>
   /** Replaces a file atomically. Calls must not overlap. */
   write(name: string, buffers: readonly Uint8Array[]): Promise<void>
@@ -70,7 +73,10 @@ async function decodeTexts(slice: TimeSlice, blocks: Buffer[]): Promise<string[]
   return texts
 }
 
-/** Returns the bytes of a file with the parts. `key` names everything that a reader must have in common with the writer. */
+/**
+ * Returns the bytes of a file with the parts. `key` names everything that a reader must have in common with
+ * the writer.
+ */
 export async function encodeFile(clock: Clock, key: string, parts: readonly Part[]): Promise<Uint8Array[]> {
   const slice = new TimeSlice(clock)
   const encoded: Uint8Array[][] = []
@@ -88,7 +94,10 @@ export async function encodeFile(clock: Clock, key: string, parts: readonly Part
   return [header, manifest, ...encoded.flat()]
 }
 
-/** Returns the parts of a file, or why it can't be used. `outdated` means that it was written with another key. */
+/**
+ * Returns the parts of a file, or why it can't be used. `outdated` means that it was written with another
+ * key.
+ */
 export async function readFile(
   clock: Clock,
   read: (start: number, buffers: readonly Uint8Array[]) => Promise<boolean>,

@@ -20,8 +20,13 @@ export interface Cacheable {
   readonly loadedRows: number
   /** False while a change is half applied. The content may still be behind the database. */
   readonly isConsistent: boolean
-  /** Yields parts that never change afterward. They belong together if the two values above stayed the same meanwhile. */
+  /**
+   * Yields parts that never change afterward. They belong together if the two values above stayed the same
+   * meanwhile.
+   */
   save(): Iterable<Part>
-  /** Replaces the content. The following steps take the parts, and load the rows whose fingerprints differ. */
+  /**
+   * Replaces the content. The following steps take the parts, and load the rows whose fingerprints differ.
+   */
   restore(take: TakePart): void
 }

@@ -1,4 +1,7 @@
-/** Finds products by their codes: SKUs and barcodes. They stay out of the term dictionary, because each is unique. */
+/**
+ * Finds products by their codes: SKUs and barcodes. They stay out of the term dictionary, because each is
+ * unique.
+ */
 
 import type { Variant } from '../../catalog/variant.ts'
 import type { Part, TakePart } from '../cache/parts.ts'
@@ -8,7 +11,10 @@ import { Signatures, hashText } from './signatures.ts'
 /** How a text matches a code: all of it, whole parts between its separators, or any other substring. */
 export type CodeMatch = 'full' | 'parts' | 'substring'
 
-/** How many characters of a product's codes are searched. They fit a long SKU and a barcode for each of 2,048 variants. */
+/**
+ * How many characters of a product's codes are searched. They fit a long SKU and a barcode for each of 2,048
+ * variants.
+ */
 const codesLengthMax = 128 * 1024
 /** The most products that are tested for part of a code. A part that more have identifies nothing. */
 const candidatesMax = 10_000
@@ -17,7 +23,10 @@ const identifierDigitsMin = 5
 /** A barcode has at least eight digits, of which the first may be a zero that was not typed. */
 const leadingZeros = /^0+(?=\d{7,}$)/
 
-/** Folds a code, and replaces its separators with "." if they could be part of a number, and otherwise with "-". */
+/**
+ * Folds a code, and replaces its separators with "." if they could be part of a number, and otherwise with
+ * "-".
+ */
 function toCode(text: string): string {
   const folded = fold(normalize(text))
   if (/^[a-z1-9][a-z\d]*(-[a-z\d]+)*$/.test(folded)) return folded
@@ -36,7 +45,10 @@ export function joinCodes(variants: readonly Variant[]): string {
 
 const removeSeparators = (code: string): string => code.replaceAll(/[-.]/g, '')
 
-/** Returns a hash of a code as characters. In a signature it tells apart codes with the same pairs, such as 10001 and 100001. */
+/**
+ * Returns a hash of a code as characters. In a signature it tells apart codes with the same pairs, such as
+ * 10001 and 100001.
+ */
 function toFingerprint(characters: string): string {
   const hash = hashText(characters)
   return String.fromCharCode(hash & 0xff, (hash >> 8) & 0xff, (hash >> 16) & 0xff, hash >>> 24)
@@ -101,7 +113,10 @@ export class CodeIndex {
     this.#signatures.delete(id)
   }
 
-  /** Returns the products that have a matching code. If there are too many to test, the first in `order` are tested. */
+  /**
+   * Returns the products that have a matching code. If there are too many to test, the first in `order` are
+   * tested.
+   */
   find(pattern: CodePattern, match: CodeMatch, order: Int32Array): number[] {
     const { characters } = pattern
     const wanted = { full: toFingerprint(characters), parts: ` ${characters} `, substring: characters }[match]

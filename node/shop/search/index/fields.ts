@@ -12,7 +12,10 @@ export const fieldBitsCount = 5
 /** All of `fieldBits`. */
 export const allFields = (1 << fieldBitsCount) - 1
 
-/** How many characters of a description are searched: about 1,500 words. With the next limit, it bounds a product's cost. */
+/**
+ * How many characters of a description are searched: about 1,500 words. With the next limit, it bounds a
+ * product's cost.
+ */
 export const descriptionLengthMax = 10_000
 /** How many characters of a product's option values, and of its tags, are searched. */
 const listLengthMax = 30_000

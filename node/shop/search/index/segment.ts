@@ -8,18 +8,25 @@ const fieldsMask = allFields
 /** The number of consecutive product row ids in a segment. An offset and the field bits fit into 16 bits. */
 export const segmentRows = 1 << (16 - fieldBitsCount)
 
-/** Terms, each with a posting: the product's offset in the segment, followed by the bits of the fields that have the term. */
+/**
+ * Terms, each with a posting: the product's offset in the segment, followed by the bits of the fields that
+ * have the term.
+ */
 export type Postings = { readonly terms: number[]; readonly postings: number[] }
 
 /** Terms to look up, and the match that a posting of theirs gives for each combination of field bits. */
 export type Lookup = { readonly terms: readonly number[]; readonly byFields: Uint16Array }
 
-/** The matches of all products, by row id. A posting raises a match to its own, but keeps the `flags` of both. */
+/**
+ * The matches of all products, by row id. A posting raises a match to its own, but keeps the `flags` of both.
+ */
 export type Matches = { readonly values: Uint16Array; readonly flags: number }
 
 /** The inverted index of a range of products. It is immutable, and a change replaces it. */
 export class Segment {
-  /** The term ids in ascending order. The postings of `terms[i]` are at `offsets[i]` up to `offsets[i + 1]`. */
+  /**
+   * The term ids in ascending order. The postings of `terms[i]` are at `offsets[i]` up to `offsets[i + 1]`.
+   */
   readonly #terms: Int32Array<ArrayBuffer>
   readonly #offsets: Int32Array<ArrayBuffer>
   readonly #postings: Uint16Array<ArrayBuffer>
@@ -36,8 +43,8 @@ export class Segment {
   }
 
   /**
-   * Returns a segment without the products that `isChanged` flags by offset, and with the `added` postings. Calls `onRemoved`
-   * for each posting that it drops. All term ids are below `termsEnd`.
+   * Returns a segment without the products that `isChanged` flags by offset, and with the `added` postings.
+   * Calls `onRemoved` for each posting that it drops. All term ids are below `termsEnd`.
    */
   replace(
     isChanged: Uint8Array,
@@ -45,7 +52,8 @@ export class Segment {
     termsEnd: number,
     onRemoved: (term: number, posting: number) => void,
   ): Segment {
-    // A counting sort: this array first counts each term's postings, and then holds the position of its next one.
+    // A counting sort: this array first counts each term's postings, and then holds the position of its next
+    // one.
     const next = new Int32Array(termsEnd)
     const [terms, offsets, postings] = [this.#terms, this.#offsets, this.#postings]
     for (let index = 0; index < terms.length; index += 1) {
@@ -68,7 +76,10 @@ export class Segment {
     return segment
   }
 
-  /** Creates a segment with room for `counts[term]` postings of each term, and replaces the counts with the offsets. */
+  /**
+   * Creates a segment with room for `counts[term]` postings of each term, and replaces the counts with the
+   * offsets.
+   */
   static #allocate(counts: Int32Array): Segment {
     const [terms, offsets] = [[] as number[], [0]]
     for (let term = 0, offset = 0; term < counts.length; term += 1) {
@@ -82,7 +93,10 @@ export class Segment {
     return new Segment(new Int32Array(terms), new Int32Array(offsets), new Uint16Array(offsets.at(-1)!))
   }
 
-  /** Adds the postings of the `wanted` terms, which are in ascending order. `first` is the segment's first row id. */
+  /**
+   * Adds the postings of the `wanted` terms, which are in ascending order. `first` is the segment's first row
+   * id.
+   */
   search(wanted: Int32Array, byFields: Uint16Array, matches: Matches, first: number): void {
     const terms = this.#terms
     for (let at = 0, low = 0; at < wanted.length; at += 1) {
@@ -96,7 +110,10 @@ export class Segment {
     }
   }
 
-  /** Like `search`, for many terms. `byTerm` has the position of each term's lookup plus 1, or 0 if it has none. */
+  /**
+   * Like `search`, for many terms. `byTerm` has the position of each term's lookup plus 1, or 0 if it has
+   * none.
+   */
   scan(byTerm: Uint8Array, lookups: readonly Lookup[], matches: Matches, first: number): void {
     const terms = this.#terms
     for (let index = 0; index < terms.length; index += 1) {

@@ -12,8 +12,8 @@ export function hashText(text: string): number {
 const blockWords = 32
 
 /**
- * A Bloom filter of the character pairs in each of many texts (a bit-sliced signature file). It rules out most texts that
- * lack a substring, 32 at a time and without reading them.
+ * A Bloom filter of the character pairs in each of many texts (a bit-sliced signature file). It rules out
+ * most texts that lack a substring, 32 at a time and without reading them.
  */
 export class Signatures {
   /** The number of bits in a signature, a power of two. */
@@ -44,7 +44,10 @@ export class Signatures {
     for (let bit = 0; bit < this.#size; bit += 1) slices[first + bit * blockWords]! &= ~(1 << id)
   }
 
-  /** Returns the ids of all texts that contain `substring`, and of some others. It must have at least two characters. */
+  /**
+   * Returns the ids of all texts that contain `substring`, and of some others. It must have at least two
+   * characters.
+   */
   findCandidates(substring: string): number[] {
     const [slices, blockLength] = [this.#slices, this.#size * blockWords]
     const offsets = Int32Array.from({ length: substring.length - 1 }, (_, at) =>

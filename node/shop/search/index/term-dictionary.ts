@@ -5,7 +5,10 @@ import { comparedLengthMax, toLetterMask } from '../text/edit-distance.ts'
 import type { Language } from '../text/languages.ts'
 import { Signatures, hashText } from './signatures.ts'
 
-/** Matches the words that have stems and corrections. With digits, a similar word means a different model or size. */
+/**
+ * Matches the words that have stems and corrections. With digits, a similar word means a different model or
+ * size.
+ */
 export const alphabetic = new RegExp(String.raw`^[\p{L}\p{M}]{3,${comparedLengthMax}}$`, 'u')
 
 /** The number of letters in `startMasks`. */
@@ -16,7 +19,10 @@ const recentSlots = 1 << 16
 /** Never 0, which stands for no stem. */
 const hashStem = (stem: string): number => hashText(stem) | 1
 
-/** The terms of all products, by integer id. A term is deleted with its last posting, so history leaves no trace. */
+/**
+ * The terms of all products, by integer id. A term is deleted with its last posting, so history leaves no
+ * trace.
+ */
 export class TermDictionary {
   readonly language: Language
   readonly #ids = new Map<string, number>()
@@ -24,11 +30,17 @@ export class TermDictionary {
   readonly #accented = new Map<string, number[]>()
   readonly #freeIds: number[] = []
   readonly #signatures = new Signatures(128)
-  /** Term ids by hash. A lookup in a large `Map` misses the CPU's cache several times, and would double the indexing time. */
+  /**
+   * Term ids by hash. A lookup in a large `Map` misses the CPU's cache several times, and would double the
+   * indexing time.
+   */
   #recent = new Int32Array(0)
   #stemHashes = new Int32Array(0)
   #postingCounts = new Int32Array(0)
-  /** Each term as the products have it, and its two spellings, which are usually the same string. Empty for a free id. */
+  /**
+   * Each term as the products have it, and its two spellings, which are usually the same string. Empty for a
+   * free id.
+   */
   readonly terms: string[] = []
   readonly folded: string[] = []
   readonly expanded: string[] = []

@@ -21,18 +21,23 @@ const queryRows = 10
 const searchedTermsMax = 300
 
 /**
- * The in-memory inverted index of all products. Its content is a function of the stored rows and the language: a change
- * replaces the product's segment, so there are no tombstones and no compaction.
+ * The in-memory inverted index of all products. Its content is a function of the stored rows and the
+ * language: a change replaces the product's segment, so there are no tombstones and no compaction.
  */
 export class TextIndex implements Cacheable {
   readonly #connection: Connection
   readonly #products: ProductTable
-  /** The database that the index follows. Installing a snapshot replaces it. Null forces a comparison with the rows. */
+  /**
+   * The database that the index follows. Installing a snapshot replaces it. Null forces a comparison with the
+   * rows.
+   */
   #database: Connection['database'] | null = null
   /** False forces a rebuild. */
   #isUsable = false
   #fingerprints = new Fingerprints()
-  /** The numbers of the segments whose fingerprints have yet to be compared with the rows, in ascending order. */
+  /**
+   * The numbers of the segments whose fingerprints have yet to be compared with the rows, in ascending order.
+   */
   #unchecked: number[] = []
   #language = english
   #segments: Segment[] = []
@@ -107,7 +112,10 @@ export class TextIndex implements Cacheable {
     this.#isOverdue = true
   }
 
-  /** Indexes all pending changes synchronously, unless the index is overdue and the caller accepts partial results. */
+  /**
+   * Indexes all pending changes synchronously, unless the index is overdue and the caller accepts partial
+   * results.
+   */
   refresh(acceptsPartial = false): void {
     this.#followDatabase()
     if (acceptsPartial && this.#isOverdue) return
@@ -172,7 +180,9 @@ export class TextIndex implements Cacheable {
     if (this.#database !== this.#connection.database) this.#startCheck()
   }
 
-  /** Schedules the comparison of all rows. It finds every change, so a build is the check of an empty index. */
+  /**
+   * Schedules the comparison of all rows. It finds every change, so a build is the check of an empty index.
+   */
   #startCheck(): void {
     const end = Math.max(findRowsEnd(this.#connection), this.#segments.length * segmentRows)
     this.#unchecked = Array.from({ length: Math.ceil(end / segmentRows) }, (_, number) => number)
@@ -214,7 +224,10 @@ export class TextIndex implements Cacheable {
     return this.#replaceSegment(number, isChanged)
   }
 
-  /** Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes dirty again. */
+  /**
+   * Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes
+   * dirty again.
+   */
   *#replaceSegment(number: number, isChanged: Uint8Array): Generator<number, void> {
     while (this.#segments.length <= number) this.#segments.push(new Segment())
     const before = this.#segments[number]!

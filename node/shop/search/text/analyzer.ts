@@ -19,7 +19,10 @@ export type Token = {
 /** Longer terms are cut. */
 const termLengthMax = 48
 
-/** Scripts whose words are found as pairs of characters. Korean has spaces, but attaches particles and joins nouns. */
+/**
+ * Scripts whose words are found as pairs of characters. Korean has spaces, but attaches particles and joins
+ * nouns.
+ */
 const unspacedScripts = ['Han', 'Hiragana', 'Katakana', 'Hangul', 'Thai', 'Lao', 'Khmer', 'Myanmar'].map(
   (name) => String.raw`\p{sc=${name}}`,
 )
@@ -134,7 +137,9 @@ export function tokenize(normalized: string): Token[] {
   return new Tokenizer(normalized).tokens
 }
 
-/** Calls `visit` for each run of three or more linked words, such as "jack-o-lantern", with their joined text. */
+/**
+ * Calls `visit` for each run of three or more linked words, such as "jack-o-lantern", with their joined text.
+ */
 export function visitChains(
   tokens: readonly Token[],
   visit: (term: string, first: number, last: number) => void,
@@ -152,9 +157,9 @@ export function visitChains(
 }
 
 /**
- * Calls `add` with each term of a product's text: its tokens, and the joined form of linked tokens. Of a run of characters,
- * only the last is a term by itself, because the others begin a pair. With `joinsLetters`, "T Shirt" counts as "T-Shirt".
- * A term `isWeak` if it has only the fraction of a number such as "1 1/2".
+ * Calls `add` with each term of a product's text: its tokens, and the joined form of linked tokens. Of a run
+ * of characters, only the last is a term by itself, because the others begin a pair. With `joinsLetters`, "T
+ * Shirt" counts as "T-Shirt". A term `isWeak` if it has only the fraction of a number such as "1 1/2".
  */
 export function visitTerms(
   text: string,

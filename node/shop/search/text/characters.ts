@@ -9,11 +9,16 @@ const hyphens = /[\u200c\u2010-\u2013\u2212]/g
 const ignorable = /\p{Default_Ignorable_Code_Point}|\u0640/gu
 /** Normalization sorts each run of marks in quadratic time, so long runs are cut. */
 const longMarkRuns = /([\p{M}\uff9e\uff9f]{8})[\p{M}\uff9e\uff9f]+/gu
-/** The digits of scripts whose zero has a code that ends in 0, and of the Indic scripts, where it ends in 6. */
+/**
+ * The digits of scripts whose zero has a code that ends in 0, and of the Indic scripts, where it ends in 6.
+ */
 const digits = /[٠-٩۰-۹๐-๙໐-໙၀-၉០-៩]/g
 const indicDigits = /[०-९০-৯੦-੯૦-૯୦-୯௦-௯౦-౯೦-೯൦-൯]/g
 
-/** Marks that people omit when they type: accents, Hebrew and Arabic vowels, and the nukta. Other Indic marks are letters. */
+/**
+ * Marks that people omit when they type: accents, Hebrew and Arabic vowels, and the nukta. Other Indic marks
+ * are letters.
+ */
 const optionalMarks = /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u093c|\u09bc|\u0a3c/g
 
 type Replacements = { readonly [letter: string]: string }
@@ -58,7 +63,10 @@ export function fold(text: string): string {
   return replacePlainLetters(text.normalize('NFD').replaceAll(optionalMarks, '').normalize('NFC'))
 }
 
-/** Returns the ways to type a normalized word without accents: "kuhl" and "kuehl" for "kühl". The first is `fold`'s. */
+/**
+ * Returns the ways to type a normalized word without accents: "kuhl" and "kuehl" for "kühl". The first is
+ * `fold`'s.
+ */
 export function listSpellings(word: string): string[] {
   if (!nonAscii.test(word)) return [word]
   const expanded = expandLetters(word)
@@ -70,7 +78,10 @@ export function toHiragana(text: string): string {
   return text.replaceAll(/[ァ-ヶ]/g, (kana) => String.fromCharCode(kana.charCodeAt(0) - 0x60))
 }
 
-/** Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only signs stays. */
+/**
+ * Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only
+ * signs stays.
+ */
 export function toHandle(text: string): string {
   const lower = normalize(text)
   const words = fold(lower)

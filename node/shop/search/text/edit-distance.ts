@@ -36,8 +36,8 @@ export const comparedLengthMax = 40
 const rows = [0, 1, 2].map(() => new Uint8Array(comparedLengthMax + 1))
 
 /**
- * Returns the Damerau-Levenshtein distance (optimal string alignment) from `typed` to all of `known` (`whole`) and to its
- * closest prefix (`prefix`). Returns null if both exceed `editsMax`.
+ * Returns the Damerau-Levenshtein distance (optimal string alignment) from `typed` to all of `known`
+ * (`whole`) and to its closest prefix (`prefix`). Returns null if both exceed `editsMax`.
  */
 export function editDistance(
   typed: string,

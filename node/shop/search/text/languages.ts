@@ -21,7 +21,10 @@ const inflectedLengthMin = 3
 
 type Endings = readonly (readonly [string, string])[]
 
-/** Returns the forms of a word that have the other ending of a pair. At least `rootLengthMin` letters must remain. */
+/**
+ * Returns the forms of a word that have the other ending of a pair. At least `rootLengthMin` letters must
+ * remain.
+ */
 function swapEndings(word: string, endings: Endings, rootLengthMin: number): string[] {
   const swap = (from: string, to: string): string[] => {
     const rootLength = word.length - from.length
@@ -37,7 +40,10 @@ const englishIrregulars: Endings = [
   ['f', 'ves'], ['fe', 'ves'], ['man', 'men'], ['foot', 'feet'], ['mouse', 'mice'],
 ]
 
-/** Returns the inflections that the stemmer confirms. Equal stems alone would also make "organ" a form of "organizer". */
+/**
+ * Returns the inflections that the stemmer confirms. Equal stems alone would also make "organ" a form of
+ * "organizer".
+ */
 function inflectEnglish(word: string): string[] {
   if (word.length < inflectedLengthMin || !/^[a-z]+$/.test(word)) return []
   const stem = stemEnglish(word)
@@ -54,7 +60,10 @@ function inflectEnglish(word: string): string[] {
   )
 }
 
-/** The forms of recent words. Finding them stems up to 24 candidates, and a search asks for each word several times. */
+/**
+ * The forms of recent words. Finding them stems up to 24 candidates, and a search asks for each word several
+ * times.
+ */
 const englishForms = new LruMap<string, readonly string[]>(1_000)
 
 /** The language of a shop that has set none. */
@@ -120,13 +129,19 @@ const plurals = new Map<string, Endings>([
 const compounding = new Set('af da de et fi hu is lb nb nl nn no sv'.split(' '))
 const umlauts: { readonly [letters: string]: string } = { ae: 'ä', oe: 'ö', ue: 'ü' }
 
-/** The definite articles that are written as part of a noun, alone and after "and", "with" or "for": Arabic's and Hebrew's. */
+/**
+ * The definite articles that are written as part of a noun, alone and after "and", "with" or "for": Arabic's
+ * and Hebrew's.
+ */
 const attachedArticles = [
   { script: /^\p{sc=Arabic}/u, articles: ['ال', 'وال', 'بال', 'لل'], nounLengthMin: 2 },
   { script: /^\p{sc=Hebrew}/u, articles: ['ה'], nounLengthMin: 3 },
 ]
 
-/** Returns a folded word with each other article, and without its own. The script decides, whatever the shop's language. */
+/**
+ * Returns a folded word with each other article, and without its own. The script decides, whatever the shop's
+ * language.
+ */
 export function swapArticles(word: string): string[] {
   const rules = attachedArticles.find(({ script }) => script.test(word))
   if (rules === undefined) return []

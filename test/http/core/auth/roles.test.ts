@@ -32,7 +32,10 @@ function formatRow(method: string, path: string, allowed: readonly Role[]): stri
   return `${marks} ${method.toUpperCase()} ${path}`
 }
 
-/** Returns the headers of a role for endpoints and for pages. A job's pages get a person's session, the others a key's. */
+/**
+ * Returns the headers of a role for endpoints and for pages. A job's pages get a person's session, the others
+ * a key's.
+ */
 async function createCredentials(app: TestNode, role: Role) {
   const { json } = await fetchFrom(app, `/api/admin/keys/${role}`, {
     method: 'PUT',
@@ -46,7 +49,10 @@ async function createCredentials(app: TestNode, role: Role) {
   return { api: { authorization: `Bearer ${token}` }, page: client.headers() }
 }
 
-/** Returns what a request to a row's route gets. Its parameters and its body are invalid, so it changes little. */
+/**
+ * Returns what a request to a row's route gets. Its parameters and its body are invalid, so it changes
+ * little.
+ */
 async function visit({ app, url }: TestNode, row: string, headers: object): Promise<string> {
   const [, method = '', pattern = ''] = row.split(' ')
   const path = pattern.replace(/\{\w+\}|:\w+/g, 'nothing')

@@ -1,4 +1,6 @@
-/** Read-your-writes in the admin UI behind a load balancer, where each page may come from a different node. */
+/**
+ * Read-your-writes in the admin UI behind a load balancer, where each page may come from a different node.
+ */
 
 import { expect, test } from 'vitest'
 import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../../fixtures/shop.ts'

@@ -1,4 +1,7 @@
-/** CORS opens the store API to the configured origins, and nothing else. storefront.test.ts covers it in a browser. */
+/**
+ * CORS opens the store API to the configured origins, and nothing else. storefront.test.ts covers it in a
+ * browser.
+ */
 
 import { expect, test } from 'vitest'
 import { stockedShop } from '../../../fixtures/shop.ts'

@@ -104,7 +104,10 @@ describe('an overloaded node', () => {
     await shop.apps[0]?.app.close()
   })
 
-  /** Pipelines the requests, so that one tick reads them all. Resolves to the responses when the connection closes. */
+  /**
+   * Pipelines the requests, so that one tick reads them all. Resolves to the responses when the connection
+   * closes.
+   */
   async function pipelined(...requests: string[]): Promise<string[]> {
     const socket = connect(server.port, '127.0.0.1')
     let text = ''

@@ -1,4 +1,7 @@
-/** Rate limits for clients without an API key. No budget here refills during a test, so no test depends on timing. */
+/**
+ * Rate limits for clients without an API key. No budget here refills during a test, so no test depends on
+ * timing.
+ */
 
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
@@ -222,7 +225,10 @@ describe.each([
   }
   const client = { address: from }
 
-  /** Returns the fraction of a minute that one client can use for searches with these durations, repeated in a cycle. */
+  /**
+   * Returns the fraction of a minute that one client can use for searches with these durations, repeated in a
+   * cycle.
+   */
   function floodShare(timesMs: readonly number[]): number {
     const { limiter, clock } = newLimiter()
     let busyMs = 0

@@ -1,6 +1,8 @@
 // @module-tag deadlines
 
-/** The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops. */
+/**
+ * The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops.
+ */
 
 import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'

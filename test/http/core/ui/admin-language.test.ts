@@ -1,4 +1,7 @@
-/** Renders every admin page in both languages. A text that is the same in both was not translated, unless it is data. */
+/**
+ * Renders every admin page in both languages. A text that is the same in both was not translated, unless it
+ * is data.
+ */
 
 import { Parser } from 'htmlparser2'
 import { expect, test } from 'vitest'

@@ -52,7 +52,10 @@ async function get(path: string, encodings = 'gzip, deflate, br, zstd'): Promise
 const decode = ({ headers, bytes }: Got): string =>
   (headers['content-encoding'] === 'br' ? brotliDecompressSync(bytes) : bytes).toString()
 
-/** Expects a page and its files to transfer less than `sizeBytesMax`, and the files to be cached. Returns the page. */
+/**
+ * Expects a page and its files to transfer less than `sizeBytesMax`, and the files to be cached. Returns the
+ * page.
+ */
 async function expectFirstVisit(pagePath: string, sizeBytesMax: number): Promise<string> {
   const page = await get(pagePath)
   const text = decode(page)

@@ -1,4 +1,7 @@
-/** Sales and shown prices: what staff enter, and what pages, structured data, the feed, the cart and the API show. */
+/**
+ * Sales and shown prices: what staff enter, and what pages, structured data, the feed, the cart and the API
+ * show.
+ */
 
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'

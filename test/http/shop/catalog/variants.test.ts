@@ -14,7 +14,9 @@ const sized = (sku: string | null, Size: string, amount = 6_400) => ({
 })
 const path = '/api/admin/products/clog'
 
-/** Starts a shop with a clog in the sizes 38 and 39, which share a SKU, 40 with its own, and 41 without one. */
+/**
+ * Starts a shop with a clog in the sizes 38 and 39, which share a SKU, 40 with its own, and 41 without one.
+ */
 async function visit(nodes = 1) {
   const shop = await startShop({ nodes })
   const { app } = shop

@@ -1,4 +1,6 @@
-/** Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF. */
+/**
+ * Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF.
+ */
 
 import fc from 'fast-check'
 import { onTestFinished, vi } from 'vitest'
@@ -214,7 +216,10 @@ export function stubPdfs() {
   return render
 }
 
-/** Downloads a PDF, by default as the admin. @throws If the response is none. */
+/**
+ * Downloads a PDF, by default as the admin.
+ * @throws If the response is none.
+ */
 export async function download(
   { app, url }: TestNode,
   path: string,

@@ -1,4 +1,7 @@
-/** The rate limits on guessed discount codes and on orders for sold-out items. No budget here refills during a test. */
+/**
+ * The rate limits on guessed discount codes and on orders for sold-out items. No budget here refills during a
+ * test.
+ */
 
 import { expect, test } from 'vitest'
 import type { Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'

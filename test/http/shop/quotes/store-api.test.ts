@@ -1,4 +1,7 @@
-/** The store API between cart and order: estimates, quotes, and the refusals for stock, totals, codes and shipping. */
+/**
+ * The store API between cart and order: estimates, quotes, and the refusals for stock, totals, codes and
+ * shipping.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { configure, putCode, setStock, taxRate } from '../../../fixtures/checkout.ts'

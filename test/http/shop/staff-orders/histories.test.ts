@@ -1,4 +1,7 @@
-/** Entries from before an edit refer to other lines, and an exchange's to no money. Every view of an order must cope. */
+/**
+ * Entries from before an edit refer to other lines, and an exchange's to no money. Every view of an order
+ * must cope.
+ */
 
 import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/features.ts'

@@ -27,7 +27,10 @@ async function addAt(cluster: SimulatedCluster, host: Host, user: UserId, sku: S
   return acks
 }
 
-/** Returns the cart's item count as read through `via`, or null if there is no home server or the cart is incomplete. */
+/**
+ * Returns the cart's item count as read through `via`, or null if there is no home server or the cart is
+ * incomplete.
+ */
 async function readItemCount(cluster: SimulatedCluster, via: Host, user: UserId): Promise<number | null> {
   try {
     const view = await cluster.run(via.api.carts.view(user))

@@ -264,8 +264,8 @@ function unevenness(members: readonly VoterCandidate[], { voters }: RaftConfig):
 }
 
 /**
- * For random clusters the decisions terminate, never at 4 voters, with two replicas where possible and with balanced zones.
- * Deaths alone never reduce the voter count.
+ * For random clusters the decisions terminate, never at 4 voters, with two replicas where possible and with
+ * balanced zones. Deaths alone never reduce the voter count.
  */
 test.each(Array.from({ length: 20 }, (_, block) => block))('random situations, block %i', (block) => {
   for (let seed = block * 200; seed < block * 200 + 200; seed += 1) {

@@ -95,7 +95,8 @@ describe.each([
       const isReturn = (move: Move, index: number): boolean =>
         moves.slice(0, index).some(({ user, from }) => user === move.user && from === move.to)
       expect(moves.filter(isReturn)).toEqual([])
-      // The last guests to arrive still count as active at the replacement, so they move if it changes their server set.
+      // The last guests to arrive still count as active at the replacement, so they move if it changes their
+      // server set.
       const balancing = moves.filter(({ isForced }) => !isForced)
       expect(balancing.filter(({ user }) => !active.includes(user))).toEqual([])
       // The margin is for the dead member's users, whose new homes are not even either.

@@ -1,4 +1,7 @@
-/** Forwarding never loops: whatever assignments the nodes hold, only the entry node forwards, and it responds in time. */
+/**
+ * Forwarding never loops: whatever assignments the nodes hold, only the entry node forwards, and it responds
+ * in time.
+ */
 
 import { expect, test } from 'vitest'
 import { isSoukError } from '../../../../node/util/errors.ts'
@@ -9,7 +12,9 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 
 const seeds = cases(40, 10)
 
-/** Sets up random assignments and epochs, and nodes that are dead, paused, partitioned or wrongly suspected. */
+/**
+ * Sets up random assignments and epochs, and nodes that are dead, paused, partitioned or wrongly suspected.
+ */
 async function confuse(cluster: SimulatedCluster, seed: number): Promise<UserId> {
   const random = seededRandom(seed)
   const user = cluster.guest()

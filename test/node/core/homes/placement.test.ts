@@ -115,7 +115,8 @@ test('a new member takes its fair share of slots, and no other slot changes', { 
       others += now.filter((member) => member !== newcomer && !old.includes(member)).length
     }
     expect(others).toBe(0)
-    // With three slots and N + 1 members, a set changes with probability 3 / (N + 1), a slot with 1 / (N + 1).
+    // With three slots and N + 1 members, a set changes with probability 3 / (N + 1), a slot with 1 / (N +
+    // 1).
     expect((taken / (6_000 * size)) * (count + 1), `${count} members`).toBeGreaterThan(0.9)
     expect((taken / (6_000 * size)) * (count + 1), `${count} members`).toBeLessThan(1.1)
   }

@@ -199,7 +199,9 @@ test('a draining node neither reads nor moves its idle users, and they lose noth
 })
 
 describe('after a stall', () => {
-  /** Stalls a home server of 20 users while another member takes over the first. The pushes to it are lost. */
+  /**
+   * Stalls a home server of 20 users while another member takes over the first. The pushes to it are lost.
+   */
   async function stall(meanwhile: (next: Host) => Promise<void>): Promise<number> {
     cluster = await stockedCluster(3, { zones: 'abc', nodeConfig: { cartSyncIntervalMs: 600_000 } })
     await cluster.runFor(4_000)

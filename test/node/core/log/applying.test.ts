@@ -37,7 +37,9 @@ function catalogChange(name: string, tags: string[] = []): CommandBody {
   return { kind: 'catalog.write', by: 'test', changes: [replace(name, fields(name, { tags }))] }
 }
 
-/** Two distinct strings in JavaScript that SQLite stores identically, because UTF-8 has no lone surrogates. */
+/**
+ * Two distinct strings in JavaScript that SQLite stores identically, because UTF-8 has no lone surrogates.
+ */
 const collidingInSqlite = ['\ud800', '\ud801']
 
 type Fixture = {

@@ -20,7 +20,10 @@ async function change(cluster: SimulatedCluster, host = cluster.primary as Host)
   )
 }
 
-/** Kills a host and edits its first catalog change. With `isRebuilt`, it also loses `shop.db`, and must replay its log. */
+/**
+ * Kills a host and edits its first catalog change. With `isRebuilt`, it also loses `shop.db`, and must replay
+ * its log.
+ */
 function damage(host: Host, assignment: string, isRebuilt: boolean): void {
   host.kill()
   const first = `SELECT min("index") FROM entries WHERE data LIKE '%catalog.write%'`

@@ -20,7 +20,9 @@ const textQuery = query('text', { level: 1, request: z.object({}), response: z.s
 /** A voter's response to a query, which arrives after a delay unless the request has timed out. */
 type SlowResponse = { readonly afterMs: number; readonly value: string }
 
-/** Creates the client of a non-voter. Successive attempts have successive `outcomes`; the last one repeats. */
+/**
+ * Creates the client of a non-voter. Successive attempts have successive `outcomes`; the last one repeats.
+ */
 function client(
   outcomes: readonly (SoukError | SlowResponse)[],
   hasPrimary = true,

@@ -1,4 +1,7 @@
-/** Compaction bounds the log by count and size, but keeps unapplied entries and those that a live member needs. */
+/**
+ * Compaction bounds the log by count and size, but keeps unapplied entries and those that a live member
+ * needs.
+ */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'

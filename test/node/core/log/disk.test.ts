@@ -1,6 +1,6 @@
 /**
- * The Raft driver on a slow, full or failing disk. Except for a primary's appends, no message is sent before it is durable, and
- * no acknowledged entry is lost.
+ * The Raft driver on a slow, full or failing disk. Except for a primary's appends, no message is sent before
+ * it is durable, and no acknowledged entry is lost.
  */
 
 import { describe, expect, test } from 'vitest'

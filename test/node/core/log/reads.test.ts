@@ -30,7 +30,10 @@ type Scenario = QueryOptions & {
   readonly failsAt?: string
 }
 
-/** Runs one query. Returns the voter that served it or the error's code, its duration, and where its handler ran. */
+/**
+ * Runs one query. Returns the voter that served it or the error's code, its duration, and where its handler
+ * ran.
+ */
 async function read(scenario: Scenario) {
   const {
     from,

@@ -242,7 +242,8 @@ describe('gossip', () => {
     await gossip(nodes)
     const needed = words * (nodes.length - 1)
     expect(verified.mock.calls.length).toBeGreaterThanOrEqual(needed)
-    // Two duplicates may arrive in one tick. Without deduplication there were 2.8 times as many verifications.
+    // Two duplicates may arrive in one tick. Without deduplication there were 2.8 times as many
+    // verifications.
     expect(verified.mock.calls.length).toBeLessThan(needed * 1.5)
   })
 })

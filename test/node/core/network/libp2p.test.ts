@@ -1,7 +1,9 @@
 // @module-tag gate
 // @module-tag deadlines
 
-/** Cases that need the real transport: secrets, malicious input, slow readers, killed processes, many nodes. */
+/**
+ * Cases that need the real transport: secrets, malicious input, slow readers, killed processes, many nodes.
+ */
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -66,7 +68,10 @@ test('a message sent right after connecting arrives, even during the other laneâ
   expect(new Set(received())).toEqual(new Set([3]))
 })
 
-/** Returns a clock whose timers of half a second or more never fire, so nothing that a test sees is due to one. */
+/**
+ * Returns a clock whose timers of half a second or more never fire, so nothing that a test sees is due to
+ * one.
+ */
 function clockWithoutTimeouts(): Clock {
   const clock = systemClock()
   return {

@@ -1,4 +1,7 @@
-/** `PathMonitor` in isolation, on virtual time. `test/chaos/healing.test.ts` shows its effect on real connections. */
+/**
+ * `PathMonitor` in isolation, on virtual time. `test/chaos/healing.test.ts` shows its effect on real
+ * connections.
+ */
 
 import { expect, test } from 'vitest'
 import { PathMonitor } from '../../../../node/core/network/path-monitor.ts'
@@ -9,8 +12,9 @@ import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 const probeTimeoutMs = 500
 
 /**
- * Monitors one target, which is stalled in the given interval. `respond` gets the time at which a probe is sent. As in the
- * transport, a connection is dropped at the first report, and a dial is repeated if the member was unreachable.
+ * Monitors one target, which is stalled in the given interval. `respond` gets the time at which a probe is
+ * sent. As in the transport, a connection is dropped at the first report, and a dial is repeated if the
+ * member was unreachable.
  */
 async function monitor(
   [silentFromMs, silentUntilMs]: readonly [number, number],

@@ -1,7 +1,10 @@
 // @module-tag gate
 // @module-tag deadlines
 
-/** The real transport gives up connections and dials that wait for TCP, which backs off separately in each direction of each. */
+/**
+ * The real transport gives up connections and dials that wait for TCP, which backs off separately in each
+ * direction of each.
+ */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
@@ -15,7 +18,9 @@ import type { TestNode } from './transport-fixture.ts'
 
 type Proxied = { readonly dialer: Socket; readonly listener: Socket }
 
-/** Returns a clock on which no timer of 5 s or more fires, so that a timeout can't be what ends a connection. */
+/**
+ * Returns a clock on which no timer of 5 s or more fires, so that a timeout can't be what ends a connection.
+ */
 function createClockWithoutTimeouts(): Clock {
   const clock = systemClock()
   return {
@@ -24,7 +29,10 @@ function createClockWithoutTimeouts(): Clock {
   }
 }
 
-/** Connects two nodes through proxies that hold the first dial until the second arrives. Returns the proxied connections. */
+/**
+ * Connects two nodes through proxies that hold the first dial until the second arrives. Returns the proxied
+ * connections.
+ */
 async function connectTwice(fixture: Libp2pFixture, one: TestNode, other: TestNode): Promise<Proxied[]> {
   const connections: Proxied[] = []
   const handshakes: Promise<unknown>[] = []

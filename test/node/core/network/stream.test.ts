@@ -1,4 +1,7 @@
-/** A closed stream is not reported as a full queue, which would warn of an overload when a peer has only stopped. */
+/**
+ * A closed stream is not reported as a full queue, which would warn of an overload when a peer has only
+ * stopped.
+ */
 
 import type { Stream } from '@libp2p/interface'
 import { expect, test } from 'vitest'

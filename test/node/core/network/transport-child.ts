@@ -1,4 +1,7 @@
-/** A process with nothing but a transport, to be killed: `node transport-child.ts LISTEN SECRET PEER_ID PEER_P2P`. */
+/**
+ * A process with nothing but a transport, to be killed:
+ * `node transport-child.ts LISTEN SECRET PEER_ID PEER_P2P`.
+ */
 
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
 import { Keyring } from '../../../../node/process/keyring.ts'

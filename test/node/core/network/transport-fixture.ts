@@ -127,8 +127,8 @@ export interface TransportFixture {
 /**
  * Starts `count` nodes that know each other, with exactly one connection between each pair.
  *
- * Only the later node of a pair dials. If both dialed, the second connection could finish its handshake after the first has
- * closed, and a test would see a peer connect and disconnect twice.
+ * Only the later node of a pair dials. If both dialed, the second connection could finish its handshake after
+ * the first has closed, and a test would see a peer connect and disconnect twice.
  */
 export async function mesh(fixture: TransportFixture, count: number): Promise<TestNode[]> {
   const nodes: TestNode[] = []

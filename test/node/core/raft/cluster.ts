@@ -1,4 +1,7 @@
-/** A cluster of Raft cores in virtual time, with fake disks, a test-controlled network, and safety checks after every step. */
+/**
+ * A cluster of Raft cores in virtual time, with fake disks, a test-controlled network, and safety checks
+ * after every step.
+ */
 
 import { decodeConfig, emptyConfig } from '../../../../node/core/raft/config.ts'
 import { Raft } from '../../../../node/core/raft/raft.ts'
@@ -138,7 +141,10 @@ export class RaftCluster {
     for (const name of options.ids) this.addNode(name, config)
   }
 
-  /** Adds a member with an empty disk. If it is not in `config`, it starts without a configuration, like a joining node. */
+  /**
+   * Adds a member with an empty disk. If it is not in `config`, it starts without a configuration, like a
+   * joining node.
+   */
   addNode(name: string, config: RaftConfig): ClusterNode {
     const id = memberId(name)
     const log = new MemoryLog(config.voters.includes(id) ? config : emptyConfig)

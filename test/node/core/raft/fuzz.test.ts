@@ -1,4 +1,7 @@
-/** No sequence of well-formed messages may crash the core, unless it proves that a peer violated Raft's safety. */
+/**
+ * No sequence of well-formed messages may crash the core, unless it proves that a peer violated Raft's
+ * safety.
+ */
 
 import assert from 'node:assert/strict'
 import { test } from 'vitest'

@@ -1,8 +1,9 @@
 // @module-tag isolated
 
 /**
- * Tests the safety checks (checks.ts) and the core's own assertions. Each mutant must fail one of them in its scenario, and
- * the intact core must not. Scenarios use the commands of golden/README.md and have no randomness.
+ * Tests the safety checks (checks.ts) and the core's own assertions. Each mutant must fail one of them in its
+ * scenario, and the intact core must not. Scenarios use the commands of golden/README.md and have no
+ * randomness.
  */
 
 import { afterEach, expect, test, vi } from 'vitest'
@@ -20,7 +21,10 @@ import { GoldenCluster } from './golden/interpreter.ts'
 
 type Mutant = {
   readonly name: string
-  /** Groups of commands, separated by semicolons. A restart makes a follower forget its primary, so that it votes again. */
+  /**
+   * Groups of commands, separated by semicolons. A restart makes a follower forget its primary, so that it
+   * votes again.
+   */
   readonly scenario: readonly string[]
   /** Matches the message of the check that fails. */
   readonly violation: RegExp

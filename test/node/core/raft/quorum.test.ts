@@ -1,4 +1,6 @@
-/** Model test: compares the quorum functions with naive versions (like etcd/raft's `quorum/quick_test.go`). */
+/**
+ * Model test: compares the quorum functions with naive versions (like etcd/raft's `quorum/quick_test.go`).
+ */
 
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

@@ -1,6 +1,6 @@
 /**
- * Checks Raft's safety properties (Figure 3), linearizable reads and exclusive leases under random faults, and liveness
- * after healing.
+ * Checks Raft's safety properties (Figure 3), linearizable reads and exclusive leases under random faults,
+ * and liveness after healing.
  */
 
 import assert from 'node:assert/strict'

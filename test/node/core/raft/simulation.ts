@@ -1,4 +1,6 @@
-/** A deterministic simulation of a few Raft cores: it injects faults, heals them, and then requires progress. */
+/**
+ * A deterministic simulation of a few Raft cores: it injects faults, heals them, and then requires progress.
+ */
 
 import { appendBytesMax } from '../../../../node/core/raft/replication.ts'
 import type { RaftConfig, RaftInput } from '../../../../node/core/raft/types.ts'
@@ -226,7 +228,9 @@ class Simulation {
     else this.#compact()
   }
 
-  /** Proposes a command. Some fill a whole append, so that the next entry is sent separately (Raft, Figure 8). */
+  /**
+   * Proposes a command. Some fill a whole append, so that the next entry is sent separately (Raft, Figure 8).
+   */
   #propose(node: ClusterNode, ref: number): void {
     const isBig = !this.#isCalm && this.#random() < 0.15
     this.#input(node, { kind: 'propose', ref, data: `"${ref}${isBig ? filler : ''}"` })

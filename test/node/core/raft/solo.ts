@@ -47,7 +47,9 @@ export class Solo {
     })
   }
 
-  /** Runs one driver cycle: step, persist, and step with `persisted`. Returns the effects of the first step. */
+  /**
+   * Runs one driver cycle: step, persist, and step with `persisted`. Returns the effects of the first step.
+   */
   step(...inputs: RaftInput[]): RaftEffects {
     const effects = this.raft.step(inputs, this.nowMs)
     this.messages = [...effects.messages]

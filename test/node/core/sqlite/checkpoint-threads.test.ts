@@ -1,4 +1,7 @@
-/** WAL checkpoints go on when their thread can't start, or throws. All databases share it, so each test has its own process. */
+/**
+ * WAL checkpoints go on when their thread can't start, or throws. All databases share it, so each test has
+ * its own process.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -17,7 +20,10 @@ const faults = {
     return worker`,
 }
 
-/** Runs `steps` on a database whose checkpoint thread has the fault. Returns what they add to `seen`, and the reported errors. */
+/**
+ * Runs `steps` on a database whose checkpoint thread has the fault. Returns what they add to `seen`, and the
+ * reported errors.
+ */
 function runWithFault(fault: keyof typeof faults, steps: string): unknown {
   const script = `
     import { syncBuiltinESMExports } from 'node:module'

@@ -44,7 +44,9 @@ function open(): Connection {
   return connection
 }
 
-/** Waits for the next fsync, and checks that it is one of `path` and that nothing else happens before it ends. */
+/**
+ * Waits for the next fsync, and checks that it is one of `path` and that nothing else happens before it ends.
+ */
 async function expectFsync(path: string, isAcknowledged: () => boolean): Promise<void> {
   await vi.waitUntil(() => fsyncs.length > 0, { timeout: 20_000, interval: 1 })
   await nextTurn()
@@ -128,7 +130,8 @@ test('commits after a restart survive a power failure, although an fsync failed 
   first.exec('CREATE TABLE notes (text TEXT)')
   const gapStart = fs.statSync(`${running}-wal`).size
   first.exec("INSERT INTO notes VALUES ('its fsync failed')")
-  // The kernel's cache has these bytes as clean pages, and the disk has zeros until they are written and fsynced again.
+  // The kernel's cache has these bytes as clean pages, and the disk has zeros until they are written and
+  // fsynced again.
   const gap = Buffer.alloc(fs.statSync(`${running}-wal`).size - gapStart)
   copy(running, restarted)
   vi.mocked(fs.writeSync).mockClear()

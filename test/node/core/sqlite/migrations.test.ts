@@ -11,7 +11,10 @@ import { temporaryDirectory } from '../../../fixtures/stores.ts'
 const createA = 'CREATE TABLE a (b INTEGER); INSERT INTO a VALUES (1);'
 const addColumn = 'ALTER TABLE a ADD COLUMN c INTEGER DEFAULT 2'
 
-/** Creates a file with table `a`. The returned function opens it as a release with `migrations`, runs `sql`, and reads `a`. */
+/**
+ * Creates a file with table `a`. The returned function opens it as a release with `migrations`, runs `sql`,
+ * and reads `a`.
+ */
 function createFile() {
   const path = join(temporaryDirectory(), 'x.db')
   const schema = { title: 'x.db', applicationId: 99 }

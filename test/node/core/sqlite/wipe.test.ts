@@ -81,7 +81,10 @@ class Twins {
     changes[this.below(changes.length)]?.()
   }
 
-  /** Inserts rows, and deletes a fifth of them. The file takes several steps to wipe, and its first pages are free. */
+  /**
+   * Inserts rows, and deletes a fifth of them. The file takes several steps to wipe, and its first pages are
+   * free.
+   */
   fillAndDelete(): void {
     this.run('INSERT INTO padding VALUES (zeroblob(?))', 1_000 * pageSizeBytes)
     this.insert(rows, () => (this.below(5) === 0 ? 'gone' : 'kept'))
@@ -96,7 +99,10 @@ class Twins {
     this.connection.database.pragma('wal_checkpoint(TRUNCATE)')
   }
 
-  /** Plants a deleted row in the unallocated space of every leaf beyond the first step. SQLite itself leaves few. */
+  /**
+   * Plants a deleted row in the unallocated space of every leaf beyond the first step. SQLite itself leaves
+   * few.
+   */
   plantLeftovers(): void {
     const header = Buffer.alloc(8)
     const { size } = fstatSync(this.#descriptor)

@@ -1,4 +1,7 @@
-/** A complete module that is no part of the shop: named counters, changed through the log and readable on every node. */
+/**
+ * A complete module that is no part of the shop: named counters, changed through the log and readable on
+ * every node.
+ */
 
 import { z } from 'zod'
 import { defineApplication } from '../../../../node/core/application.ts'

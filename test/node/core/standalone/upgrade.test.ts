@@ -1,4 +1,6 @@
-/** Three releases of the counter application. The second changes a rule: an increment adds ten instead of one. */
+/**
+ * Three releases of the counter application. The second changes a rule: an increment adds ten instead of one.
+ */
 
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'

@@ -1,4 +1,6 @@
-/** The same commands give the same rows, whether replicated by the log, a snapshot or the catalog broadcast. */
+/**
+ * The same commands give the same rows, whether replicated by the log, a snapshot or the catalog broadcast.
+ */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -150,7 +150,9 @@ test('a voter that fails again soon after repair stays halted, until it runs a g
   await expectSales(cluster)
 })
 
-/** Expects that orders wait, and that every running node names the entry and serves carts. Returns its index. */
+/**
+ * Expects that orders wait, and that every running node names the entry and serves carts. Returns its index.
+ */
 async function expectBlocked(cluster: SimulatedCluster): Promise<number> {
   await cluster.poll(
     'all are blocked, without a primary',
@@ -175,7 +177,9 @@ async function expectBlocked(cluster: SimulatedCluster): Promise<number> {
   return index
 }
 
-/** Lets the primary apply and acknowledge the entry, and kills it before the others, which fail, can ask it. */
+/**
+ * Lets the primary apply and acknowledge the entry, and kills it before the others, which fail, can ask it.
+ */
 async function loseOnlyWitness(): Promise<{ cluster: SimulatedCluster; witness: Host }> {
   const cluster = await stockedCluster(3)
   const witness = cluster.primary!

@@ -1,6 +1,8 @@
 // @module-tag isolated
 
-/** Large files are flushed and freed in steps. The files here are sparse, and the flushes are only recorded. */
+/**
+ * Large files are flushed and freed in steps. The files here are sparse, and the flushes are only recorded.
+ */
 
 import * as fs from 'node:fs'
 import { join } from 'node:path'

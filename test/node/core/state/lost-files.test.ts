@@ -173,7 +173,8 @@ test('a running checkpoint may shrink the file', async () => {
   const { local } = node.stores.connections
   local.run('DELETE FROM notes')
   local.database.exec('VACUUM')
-  // What a checkpoint does, in steps: it announces its frames in the WAL index, writes them, and truncates the file.
+  // What a checkpoint does, in steps: it announces its frames in the WAL index, writes them, and truncates
+  // the file.
   const [frames] = local.all<{ log: number }>('PRAGMA wal_checkpoint(NOOP)').map(({ log }) => log)
   const attempted = Buffer.alloc(4)
   attempted[`writeUInt32${endianness()}`](frames ?? 0)

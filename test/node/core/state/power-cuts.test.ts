@@ -1,4 +1,6 @@
-/** A power failure rolls back recently applied rows, so the log must retain the entries needed to replay them. */
+/**
+ * A power failure rolls back recently applied rows, so the log must retain the entries needed to replay them.
+ */
 
 import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'

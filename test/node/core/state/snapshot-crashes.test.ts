@@ -1,6 +1,9 @@
 // @module-tag gate
 
-/** A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary files. */
+/**
+ * A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary
+ * files.
+ */
 
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -107,7 +107,9 @@ export function listKeys({ objects }: SimBucket, kind: string): string[] {
   return [...objects.keys()].filter((key) => key.includes(`/${kind}/`)).toSorted()
 }
 
-/** Returns the keys of the objects that contain a text when decompressed. Each full backup must have one part. */
+/**
+ * Returns the keys of the objects that contain a text when decompressed. Each full backup must have one part.
+ */
 export function findText({ objects }: SimBucket, text: string): string[] {
   const decompress = (key: string, bytes: Uint8Array) =>
     key.includes('/part/')

@@ -62,7 +62,10 @@ test(
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
 const intervalMs = 2_000
 
-/** Returns the backlog of member `selfId`, where every cart has the server set a, b, c, and its user id as its number. */
+/**
+ * Returns the backlog of member `selfId`, where every cart has the server set a, b, c, and its user id as its
+ * number.
+ */
 function createBacklog(
   selfId: MemberId,
   home: MemberId | null,

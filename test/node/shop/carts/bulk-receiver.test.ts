@@ -8,7 +8,9 @@ import type { UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-/** Returns two nodes, the copy of a cart with one appended edit, and a function that sends copies to `node`. */
+/**
+ * Returns two nodes, the copy of a cart with one appended edit, and a function that sends copies to `node`.
+ */
 async function prepare() {
   const cluster = await stockedCluster(2)
   const [node, peer] = cluster.hosts as [Host, Host]

@@ -47,7 +47,9 @@ function delayCommits({ parts: { homes, clock } }: Host, delayMs: number): void 
   homes.commit.write = (work) => pause(clock, delayMs).then(() => write(work))
 }
 
-/** Waits until the hand-off is complete, and checks that exactly the members of its server set have each cart. */
+/**
+ * Waits until the hand-off is complete, and checks that exactly the members of its server set have each cart.
+ */
 async function expectPlaced(cluster: SimulatedCluster, users: readonly UserId[]): Promise<void> {
   const isSettled = ({ parts }: Host): boolean =>
     parts.members.placements().length === 1 && parts.replication.isSettled()
@@ -168,7 +170,8 @@ test(
       waitedMs: atMs - (steps[at]?.atMs ?? 0),
     }))
     expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
-    // The last full page has eight slow commits, so the next deletion follows after 200 ms and a commit of its own.
+    // The last full page has eight slow commits, so the next deletion follows after 200 ms and a commit of
+    // its own.
     expect(Math.max(...gaps.slice(-8).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
   },
 )

@@ -1,4 +1,7 @@
-/** The replicas of a guest's cart: merged into an account's cart through failures, and deleted when the guest expires. */
+/**
+ * The replicas of a guest's cart: merged into an account's cart through failures, and deleted when the guest
+ * expires.
+ */
 
 import { expect, test } from 'vitest'
 import { dayMs } from '../../../../node/util/durations.ts'

@@ -29,7 +29,10 @@ async function createCluster(toSequence = (_index: number) => 0): Promise<Simula
   return cluster
 }
 
-/** Makes the first access to each cart take `readMs`. Returns a function that checks how many of them shared a tick. */
+/**
+ * Makes the first access to each cart take `readMs`. Returns a function that checks how many of them shared a
+ * tick.
+ */
 function slowDown(cluster: SimulatedCluster, hosts: readonly Host[]): () => void {
   const readsByTick = new Map<number, number>()
   const caches = hosts.map(({ running: { clock, disk } }) => {

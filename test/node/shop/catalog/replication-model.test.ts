@@ -1,8 +1,9 @@
 // @module-tag quick
 
 /**
- * Property test of catalog replication. With versions reordered, duplicated or forged, a non-voter has exactly the rows of
- * the last version in the gapless prefix that it received. The model is a single version number.
+ * Property test of catalog replication. With versions reordered, duplicated or forged, a non-voter has
+ * exactly the rows of the last version in the gapless prefix that it received. The model is a single version
+ * number.
  */
 
 import fc from 'fast-check'

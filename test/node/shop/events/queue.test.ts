@@ -211,7 +211,10 @@ test('queuing a rejected event again ends its backoff, and so does a new event o
   }
 })
 
-/** How many bad events come first, their outcome, how long each attempt takes, and when the good one must be sent. */
+/**
+ * How many bad events come first, their outcome, how long each attempt takes, and when the good one must be
+ * sent.
+ */
 const floods = [
   [600, 'rejected', 0, 30],
   [100, 'unavailable', 0, 110],

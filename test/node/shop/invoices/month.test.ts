@@ -194,7 +194,8 @@ test.each([true, false])(
         voter,
         ids.map((id) => voter.shop.orders.get(id)!),
       )
-      // A withdrawn invoice and its credit notes add up to nothing, so only the current documents have shipping.
+      // A withdrawn invoice and its credit notes add up to nothing, so only the current documents have
+      // shipping.
       const current = documents.filter(
         ({ number, corrects }) => !documents.some(({ replaces }) => replaces === (corrects ?? number)),
       )

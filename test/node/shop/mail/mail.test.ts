@@ -1,6 +1,8 @@
 // @module-tag quick
 
-/** Every order gets its e-mails at least once, across failovers, outages, wrong configurations and restores. */
+/**
+ * Every order gets its e-mails at least once, across failovers, outages, wrong configurations and restores.
+ */
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
@@ -204,7 +206,8 @@ test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets d
   await cluster.run(orders.change(ids[4]!, { to: 'cancelled' }))
   expect((await settle()).toSorted()).toEqual(['a.da', 'a.da', 'ada', 'ada'])
 
-  // The payment of a confirmed order frees the limit for one that waits. The canceled order's e-mails are dropped.
+  // The payment of a confirmed order frees the limit for one that waits. The canceled order's e-mails are
+  // dropped.
   await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
   await cluster.runFor(10_000)
   expect(await settle()).toEqual(['bo', 'di'])

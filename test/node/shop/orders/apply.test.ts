@@ -1,6 +1,9 @@
 // @module-tag quick
 
-/** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
+/**
+ * Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and
+ * P4).
+ */
 
 import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/types.ts'

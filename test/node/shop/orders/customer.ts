@@ -10,7 +10,10 @@ import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulat
 import { merge, variant } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-/** A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail separately. */
+/**
+ * A shopper on a simulated cluster whose voters are separate from the home servers, so that they can fail
+ * separately.
+ */
 export class Customer {
   readonly cluster: SimulatedCluster
   readonly homes: readonly Host[]

@@ -1,6 +1,8 @@
 // @module-tag quick
 
-/** The money and the stock of an order, over random histories and in the cases that need a rule of their own. */
+/**
+ * The money and the stock of an order, over random histories and in the cases that need a rule of their own.
+ */
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

@@ -1,4 +1,7 @@
-/** Order lists: every combination of filters is complete, and no read examines more than a fixed number of orders. */
+/**
+ * Order lists: every combination of filters is complete, and no read examines more than a fixed number of
+ * orders.
+ */
 
 import { expect, test, vi } from 'vitest'
 import { personOrdersReport, contactsPerStep } from '../../../../node/shop/erasure/person-orders.ts'

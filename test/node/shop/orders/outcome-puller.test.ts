@@ -1,6 +1,9 @@
 // @module-tag quick
 
-/** An order writes no cart. Each replica looks up the sold entries, and a non-voter pulls them for that purpose. */
+/**
+ * An order writes no cart. Each replica looks up the sold entries, and a non-voter pulls them for that
+ * purpose.
+ */
 
 import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
@@ -161,7 +164,8 @@ test.each(['voter', 'non-voter'])(
   async (role) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
     const customer = await withLamp(cluster)
-    // During bootstrap the home server may have been the whole server set; its crash would leave the cart incomplete.
+    // During bootstrap the home server may have been the whole server set; its crash would leave the cart
+    // incomplete.
     await cluster.waitFor('earlier server sets are forgotten', () =>
       cluster.hosts.every(({ stores }) => stores.shop.members.placements().length === 1),
     )

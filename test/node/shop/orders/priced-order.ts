@@ -11,7 +11,10 @@ import {
   type TestStateMachine,
 } from '../../../fixtures/stores.ts'
 
-/** A placed order with any tax rates, in a state machine. Each line has its own variant, whose stock starts at 0. */
+/**
+ * A placed order with any tax rates, in a state machine. Each line has its own variant, whose stock starts at
+ * 0.
+ */
 export class PricedOrder {
   readonly id: OrderId
   readonly #voter: TestStateMachine

@@ -1,4 +1,7 @@
-/** A node that is far behind skips the order outcomes that it missed, and asks the voters about each cart instead. */
+/**
+ * A node that is far behind skips the order outcomes that it missed, and asks the voters about each cart
+ * instead.
+ */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'

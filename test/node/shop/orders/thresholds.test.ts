@@ -1,6 +1,6 @@
 /**
- * Orders on both sides of each threshold of their price. They go through the state machine, because the replay test
- * sees only what does.
+ * Orders on both sides of each threshold of their price. They go through the state machine, because the
+ * replay test sees only what does.
  */
 
 import { expect, test } from 'vitest'

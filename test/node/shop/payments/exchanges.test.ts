@@ -10,7 +10,9 @@ const lamps = (quantity: number) => [{ variant: variantId('LAMP'), quantity }]
 
 const notify = (shop: StripeShop) => shop.deliver(shop.account.events.at(-1)!)
 
-/** Pays for two lamps, and exchanges one of them, and then its replacement. The third order has yet to ship. */
+/**
+ * Pays for two lamps, and exchanges one of them, and then its replacement. The third order has yet to ship.
+ */
 async function exchangeTwice() {
   const shop = await new StripeShop().start()
   shop.id = await shop.place({ contact: { name: 'Ada' } })

@@ -19,7 +19,10 @@ export const page = {
   unpaidUrl: 'https://shop.example/unpaid',
 }
 
-/** A cluster with three voters, a non-voter, Stripe, and one order of two lamps for 2,000 that must be paid in an hour. */
+/**
+ * A cluster with three voters, a non-voter, Stripe, and one order of two lamps for 2,000 that must be paid in
+ * an hour.
+ */
 export class StripeShop extends StripeConnection {
   cluster!: SimulatedCluster
   id!: OrderId
@@ -37,7 +40,9 @@ export class StripeShop extends StripeConnection {
     return await this.cluster.run(takeBackup(this.cluster.primary!))
   }
 
-  /** Replaces the cluster with one node that is restored from a backup. The account at Stripe stays as it is. */
+  /**
+   * Replaces the cluster with one node that is restored from a backup. The account at Stripe stays as it is.
+   */
   async restore(file: Buffer): Promise<void> {
     for (const host of this.cluster.up) host.kill()
     this.cluster = await restoredCluster(file, { nodes: 1, stripe: this.gateway })

@@ -1,6 +1,6 @@
 /**
- * Property test of the in-memory columns: after any changes, rollbacks and snapshot installations, lists, searches and
- * facets equal the result of sorting and filtering the stored products.
+ * Property test of the in-memory columns: after any changes, rollbacks and snapshot installations, lists,
+ * searches and facets equal the result of sorting and filtering the stored products.
  */
 
 import fc from 'fast-check'

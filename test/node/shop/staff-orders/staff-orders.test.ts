@@ -19,7 +19,10 @@ const [lamp, shade] = [variantId('LAMP'), variantId('SHADE')]
 const lamps = (quantity: number, unitPrice?: number) => ({ variant: lamp, quantity, unitPrice })
 const shades = (quantity: number, unitPrice?: number) => ({ variant: shade, quantity, unitPrice })
 
-/** Starts a shop with five lamps at 10.00 and five shades at 2.50. Shipping costs 4.90, and TEN is for one order. */
+/**
+ * Starts a shop with five lamps at 10.00 and five shades at 2.50. Shipping costs 4.90, and TEN is for one
+ * order.
+ */
 async function startShop(settings: Partial<CheckoutSettings> = {}) {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!

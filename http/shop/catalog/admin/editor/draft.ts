@@ -1,4 +1,7 @@
-/** The model of the product form: a whole product as text, including input that is invalid or not on the current page. */
+/**
+ * The model of the product form: a whole product as text, including input that is invalid or not on the
+ * current page.
+ */
 
 import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
@@ -30,7 +33,9 @@ const blankTexts = {
 /** The inputs of the product itself. */
 export type ProductTexts = Readonly<typeof blankTexts>
 
-/** The inputs of a new variant. `name` is empty unless the variant has a title other than its option values. */
+/**
+ * The inputs of a new variant. `name` is empty unless the variant has a title other than its option values.
+ */
 const blankVariantTexts = {
   name: '',
   sku: '',
@@ -60,7 +65,9 @@ export type VariantDraft = VariantTexts & {
   readonly values: readonly (string | null)[]
 }
 
-/** An option in the form. Variants refer to a `value`. Its `text` differs until `applyOptionEdits` renames it. */
+/**
+ * An option in the form. Variants refer to a `value`. Its `text` differs until `applyOptionEdits` renames it.
+ */
 export type OptionDraft = {
   readonly name: string
   readonly values: readonly { readonly value: string; readonly text: string }[]

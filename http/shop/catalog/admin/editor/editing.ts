@@ -32,7 +32,10 @@ export type Source = {
   readonly copyOf: Handle | null
 }
 
-/** Parses the catalog version that a form was loaded from. @throws `invalid-request` */
+/**
+ * Parses the catalog version that a form was loaded from.
+ * @throws `invalid-request`
+ */
 export function parseVersion(text = ''): number {
   if (!/^\d{1,15}$/.test(text)) throw invalidRequest('form: version: not a catalog version')
   return Number(text)
@@ -49,7 +52,10 @@ export function toSource(shop: AppContext, product: Product, version = product.c
   }
 }
 
-/** Returns the source of a form for a new product. A duplicate starts as a draft, without SKUs, barcodes and metadata. */
+/**
+ * Returns the source of a form for a new product. A duplicate starts as a draft, without SKUs, barcodes and
+ * metadata.
+ */
 export function toNewSource(shop: AppContext, from: string | undefined): Source {
   const toStored = (base: ProductFields | null) => toDraft(base, getAmountFormat(shop), shop.i18n.timeZone)
   if (from === undefined) return { base: null, stored: toStored(null), version: null, copyOf: null }
@@ -66,7 +72,10 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
   return { base, stored: toStored(base), version: null, copyOf: product.handle }
 }
 
-/** Finds the version that a form was loaded from. If it is no longer retained, the current one stands in for it. */
+/**
+ * Finds the version that a form was loaded from. If it is no longer retained, the current one stands in for
+ * it.
+ */
 async function findSource(shop: AppContext, handle: Handle | null, form: FormValues): Promise<Source> {
   if (handle === null) return toNewSource(shop, form['from'])
   const version = parseVersion(form['baseVersion'])
@@ -83,7 +92,10 @@ export type Editing = StepResult & {
   readonly remark: string | null
 }
 
-/** Reads the form of the product `handle`, or of a new product. @throws `not-found`, `behind`, `invalid-request` */
+/**
+ * Reads the form of the product `handle`, or of a new product.
+ * @throws `not-found`, `behind`, `invalid-request`
+ */
 export async function readEditing(visit: AdminVisit, handle: Handle | null): Promise<Editing> {
   const { shop } = visit
   const { form, uploaded, remark } = await readProductForm(visit)
@@ -106,7 +118,10 @@ const retriesMax = 3
 /** The most history entries that are searched for the version of a form. */
 const entriesMax = 200
 
-/** Returns the product's last version that differs from `version` only by copied images. That may be `version` itself. */
+/**
+ * Returns the product's last version that differs from `version` only by copied images. That may be `version`
+ * itself.
+ */
 async function skipImageCopies(shop: AppContext, handle: Handle, version: number): Promise<number> {
   const { items } = await shop.node.catalog.history({ handle, limit: entriesMax })
   // Without the entry of `version`, the history may lack later edits too.
@@ -116,8 +131,9 @@ async function skipImageCopies(shop: AppContext, handle: Handle, version: number
 }
 
 /**
- * Commits a form's change. The command id derives from the form and its idempotency key, so a resubmission applies once.
- * Images that were copied while the form was open are no conflict, because the catalog replaces their URLs in every change.
+ * Commits a form's change. The command id derives from the form and its idempotency key, so a resubmission
+ * applies once. Images that were copied while the form was open are no conflict, because the catalog replaces
+ * their URLs in every change.
  */
 export async function save(
   { shop, staff }: AdminVisit,

@@ -32,7 +32,10 @@ export type FormContent = {
 /** What each section of the form is rendered from. `action` is the URL that the form is sent to. */
 export type Section = Required<FormContent> & VariantPage & { shop: AppContext; action: string }
 
-/** Renders a field of the draft. The browser requires none by default, because the server validates the whole draft. */
+/**
+ * Renders a field of the draft. The browser requires none by default, because the server validates the whole
+ * draft.
+ */
 export function draftField(
   errors: Errors,
   name: string,
@@ -44,7 +47,10 @@ export function draftField(
   return field({ typed: { [name]: value }, errors, optional: '' }, spec)
 }
 
-/** Renders a button that submits the form for a step of `applySteps`. `target` is the URL, with the section to return to. */
+/**
+ * Renders a button that submits the form for a step of `applySteps`. `target` is the URL, with the section to
+ * return to.
+ */
 export function stepButton(target: string, step: string, text: string, label?: string): Html {
   const name = label === undefined ? '' : html`aria-label="${label}" title="${label}"`
   const attributes = html`name="step" value="${step}" formaction="${target}" ${name}`

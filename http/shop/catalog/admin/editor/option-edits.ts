@@ -37,7 +37,10 @@ function findSeparator(text: string, locale: string): string | RegExp {
   return getSeparators(locale).decimal === ',' ? commaOutsideDecimal : ','
 }
 
-/** Splits a list of option values on `|` if it has one, and otherwise on the commas that are not part of a number. */
+/**
+ * Splits a list of option values on `|` if it has one, and otherwise on the commas that are not part of a
+ * number.
+ */
 export function splitValues(text: string, locale: string): string[] {
   const values = text.split(findSeparator(text, locale)).map((value) => value.trim())
   return [...new Set(values)].filter((value) => value !== '')
@@ -74,14 +77,20 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
   return errors
 }
 
-/** Returns a new variant that is sold like `template`. Its SKU, barcode, image and quantity are left to the merchant. */
+/**
+ * Returns a new variant that is sold like `template`. Its SKU, barcode, image and quantity are left to the
+ * merchant.
+ */
 export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
   const { price, compareAtPrice, saleLastDay, weightGrams, taxable, requiresShipping, taxClass } = template
   const prices = { price, compareAtPrice, saleLastDay }
   return { ...blankVariant, ...prices, weightGrams, taxable, requiresShipping, taxClass, values }
 }
 
-/** Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay without one. */
+/**
+ * Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay
+ * without one.
+ */
 function renameValues(variants: VariantDraft[], { values }: OptionDraft, column: number): VariantDraft[] {
   const renamed = new Map(values.map((entry) => [entry.value, isCleared(entry) ? null : entry.text]))
   const keepsVariants = values.every(isCleared)
@@ -102,8 +111,8 @@ function dropRepeated(variants: readonly VariantDraft[]): VariantDraft[] {
 }
 
 /**
- * Combines new values of one option with the combinations of the other options that exist, so a sparse product stays sparse.
- * Returns null if there would be too many variants.
+ * Combines new values of one option with the combinations of the other options that exist, so a sparse
+ * product stays sparse. Returns null if there would be too many variants.
  */
 function addValues(
   variants: VariantDraft[],
@@ -144,7 +153,10 @@ function applyRemovals({ options, variants: before }: Draft): VariantDraft[] {
 /** A draft after an edit, and how many variants the edit removed. */
 type Edited = { readonly draft: Draft; readonly removedCount: number }
 
-/** Renames, removes and adds options and values. The first value of a new option goes to the existing variants. */
+/**
+ * Renames, removes and adds options and values. The first value of a new option goes to the existing
+ * variants.
+ */
 export function applyOptionEdits(draft: Draft, locale: string): Edited | { readonly errors: Errors } {
   const errors = checkOptions(draft.options, locale)
   if (hasErrors(errors)) return { errors }
@@ -171,7 +183,10 @@ export function applyOptionEdits(draft: Draft, locale: string): Edited | { reado
   return { draft: { ...draft, options, variants }, removedCount }
 }
 
-/** Returns the combinations of option values that have no variant, or none if the product could not hold them all. */
+/**
+ * Returns the combinations of option values that have no variant, or none if the product could not hold them
+ * all.
+ */
 export function findMissingCombinations({ options, variants }: Draft): string[][] {
   const count = options.reduce((product, { values }) => product * values.length, 1)
   if (options.length === 0 || count === 0 || count > variantsMax) return []
@@ -185,7 +200,9 @@ export function findMissingCombinations({ options, variants }: Draft): string[][
   return variants.length + missing.length > variantsMax ? [] : missing
 }
 
-/** Appends a variant for each missing combination, priced like one with the same value of the first option. */
+/**
+ * Appends a variant for each missing combination, priced like one with the same value of the first option.
+ */
 export function addMissingVariants(draft: Draft): Draft {
   const { variants } = draft
   const templates = new Map(variants.map((variant) => [variant.values[0], variant]))

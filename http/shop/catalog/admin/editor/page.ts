@@ -1,4 +1,7 @@
-/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
+/**
+ * The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is
+ * rejected.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -121,7 +124,10 @@ function newView(shop: AppContext, state: FormState): View {
   return { title: t('New product'), body, scripts, status: state.status ?? 200 }
 }
 
-/** Renders the page of a missing or deleted product, with the history from which staff can restore the product. */
+/**
+ * Renders the page of a missing or deleted product, with the history from which staff can restore the
+ * product.
+ */
 async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
   const body = html`${backToList()}
     <h1>${handle} <small>${t('does not exist or was deleted')}</small></h1>
@@ -148,7 +154,10 @@ function toFailedState({ source, draft }: Editing, error: SoukError): FormState 
   return { source, draft, message, status: problemKinds[error.code].status }
 }
 
-/** Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again overwrites that. */
+/**
+ * Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again
+ * overwrites that.
+ */
 function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: ProductFields): FormState {
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
   const differences =
@@ -238,7 +247,10 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   }
 }
 
-/** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
+/**
+ * Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the
+ * message.
+ */
 async function failedActionView(visit: AdminVisit, product: Product, outcome: string, error: SoukError) {
   const conflict = `${describeProductConflict()} ${t('Review their changes first.')}`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`

@@ -14,8 +14,8 @@ function splitWords(text: string): string[] {
 }
 
 /**
- * Returns the variants in which every word of the filter occurs. Whole words are preferred, so that `S` finds the size and
- * not every SKU with that letter.
+ * Returns the variants in which every word of the filter occurs. Whole words are preferred, so that `S` finds
+ * the size and not every SKU with that letter.
  */
 export function findMatchingRows({ variants, filter }: Draft): Row[] {
   const rows = [...variants.entries()]

@@ -214,8 +214,9 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
 }
 
 /**
- * Converts a draft without pending option edits to a patch of `base` and its `stored` draft, which are null for a new product. Only
- * edited inputs are validated and converted, so everything else stays exactly as it is.
+ * Converts a draft without pending option edits to a patch of `base` and its `stored` draft, which are null
+ * for a new product. Only edited inputs are validated and converted, so everything else stays exactly as it
+ * is.
  */
 export function toPatch(
   shop: AppContext,
@@ -241,7 +242,10 @@ export function toPatch(
   return hasErrors(errors) ? { errors } : { fields }
 }
 
-/** Returns the product that a patch would make of `base`. New variants get temporary ids. @throws `invalid-request` */
+/**
+ * Returns the product that a patch would make of `base`. New variants get temporary ids.
+ * @throws `invalid-request`
+ */
 export function applyPatch(handle: Handle, fields: ProductPatch, base: ProductFields | null): ProductFields {
   const merged = mergeFields({ op: 'merge', handle, fields }, base, () => randomUUID() as VariantId)
   if ('reason' in merged) throw invalidRequest(merged.reason)

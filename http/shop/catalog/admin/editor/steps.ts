@@ -1,4 +1,6 @@
-/** The edits that the product form makes on the server without saving. The button's value arrives as `step`. */
+/**
+ * The edits that the product form makes on the server without saving. The button's value arrives as `step`.
+ */
 
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
@@ -34,7 +36,10 @@ function applyOptionButton(draft: Draft, step: string): Draft {
   return edit(draft, Number(column), index === undefined ? undefined : Number(index))
 }
 
-/** Sets the price, image and tax class of all variants that match the filter. Returns null if the form asks for none. */
+/**
+ * Sets the price, image and tax class of all variants that match the filter. Returns null if the form asks
+ * for none.
+ */
 function editMatching(draft: Draft, form: FormValues): Draft | null {
   const price = (form['all.price'] ?? '').trim()
   const hasImage = (form['all.image'] ?? keepImage) !== keepImage
@@ -74,8 +79,8 @@ function describeCounts({
 }
 
 /**
- * Applies the edits of options, the edit of all matching variants, the filter and the button that was pressed. Variants
- * that these add, remove or change are never saved unseen, even if the button was "Save".
+ * Applies the edits of options, the edit of all matching variants, the filter and the button that was
+ * pressed. Variants that these add, remove or change are never saved unseen, even if the button was "Save".
  */
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
   const step = form['step'] ?? ''
@@ -86,7 +91,8 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const changed = editMatching(submitted, form)
   const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
   if ('errors' in edited) {
-    // The form is shown again as it was submitted, so the errors must name its inputs from before the button moved any.
+    // The form is shown again as it was submitted, so the errors must name its inputs from before the button
+    // moved any.
     const unmoved = applyOptionEdits(submitted, currency.locale)
     return failed('errors' in unmoved ? unmoved.errors : edited.errors)
   }

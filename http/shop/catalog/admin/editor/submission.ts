@@ -1,6 +1,7 @@
 /**
- * Rebuilds a draft from a submitted form. The hidden input `state` lists the options and all variants as they were rendered,
- * each variant as its id and its differences from the stored one. The visible inputs are applied on top of that.
+ * Rebuilds a draft from a submitted form. The hidden input `state` lists the options and all variants as they
+ * were rendered, each variant as its id and its differences from the stored one. The visible inputs are
+ * applied on top of that.
  */
 
 import { z } from 'zod'
@@ -120,7 +121,8 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
 
 /**
  * Returns the draft that a form holds. An input that is absent or untouched keeps
- * its exact stored text. `uploaded` are images to append. @throws `invalid-request`
+ * its exact stored text. `uploaded` are images to append.
+ * @throws `invalid-request`
  */
 export function readSubmission(form: FormValues, stored: Draft, uploaded: readonly Image[]): Draft {
   const rendered = decodeState(form['state'], stored)

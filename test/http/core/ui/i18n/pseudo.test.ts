@@ -1,6 +1,6 @@
 /**
- * Pseudo-localization finds hard-coded texts on storefront pages. All translated messages and product texts are in brackets
- * here.
+ * Pseudo-localization finds hard-coded texts on storefront pages. All translated messages and product texts
+ * are in brackets here.
  */
 
 import { expect, test } from 'vitest'
@@ -49,7 +49,10 @@ const shirt = {
   })),
 }
 
-/** Returns the visible and screen reader texts outside brackets, except the search query and the shopper's own address. */
+/**
+ * Returns the visible and screen reader texts outside brackets, except the search query and the shopper's own
+ * address.
+ */
 function foreignTexts(page: string): string[] {
   // The names of countries and regions come from Intl and the address data, not from the message files.
   const body = page

@@ -1,4 +1,6 @@
-/** Every restore and recovery uses number ranges of its own, and cursors from other timelines are recognized. */
+/**
+ * Every restore and recovery uses number ranges of its own, and cursors from other timelines are recognized.
+ */
 
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'

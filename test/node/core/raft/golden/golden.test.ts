@@ -1,6 +1,6 @@
 /**
- * Golden transcripts step through a cluster of Raft cores, like the figures of the paper. Each `.txt` file is replayed and
- * compared, never rewritten. README.md describes the format.
+ * Golden transcripts step through a cluster of Raft cores, like the figures of the paper. Each `.txt` file is
+ * replayed and compared, never rewritten. README.md describes the format.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'

@@ -227,8 +227,8 @@ export class GoldenCluster {
   }
 
   /**
-   * Prints each log as its terms, with a bar after the committed entries. A compacted prefix appears in parentheses as its
-   * last index and term.
+   * Prints each log as its terms, with a bar after the committed entries. A compacted prefix appears in
+   * parentheses as its last index and term.
    */
   #show(names: string[]): void {
     const chosen = names.length === 0 ? [...this.#cluster.nodes.keys()] : names.map(memberId)

@@ -52,7 +52,10 @@ test('ranges are bounded in rows and in bytes, and every row is in exactly one',
   expect(() => shop.ranges.read('sqlite_schema', null)).toThrow('no such range')
 })
 
-/** Parses a round. `a5 b4 -`: this node has digest a at position 5, the second voter b at 4, and the third does not respond. */
+/**
+ * Parses a round. `a5 b4 -`: this node has digest a at position 5, the second voter b at 4, and the third
+ * does not respond.
+ */
 function parseRound(text: string): Round {
   const samples = text
     .split(' ')

@@ -20,9 +20,14 @@ function measure(figure: Figure, base: number[], head: number[], baseName = '123
 }
 
 test('medians and quantiles sort by number', () => {
-  expect([median([10, 9, 100]), median([10, 9, 100, 2]), median([7]), median([])]).toEqual([10, 9.5, 7, NaN])
+  expect(median([10, 9, 100])).toBe(10)
+  expect(median([10, 9, 100, 2])).toBe(9.5)
+  expect(median([7])).toBe(7)
+  expect(median([])).toEqual(NaN)
   const values = Array.from({ length: 200 }, (_, number) => 200 - number)
-  expect([quantile(values, 0.99), quantile(values, 1), quantile([], 0.99)]).toEqual([199, 200, NaN])
+  expect(quantile(values, 0.99)).toBe(199)
+  expect(quantile(values, 1)).toBe(200)
+  expect(quantile([], 0.99)).toEqual(NaN)
 })
 
 describe('an aim', () => {

@@ -104,7 +104,8 @@ describe('a purchase', needs(chromium), () => {
     const checkWidth = async (): Promise<void> => {
       const element = 'document.documentElement'
       const excess = await page.evaluate<number>(`${element}.scrollWidth - ${element}.clientWidth`)
-      expect([page.url(), Math.max(0, excess)]).toEqual([page.url(), 0])
+      expect(page.url()).toEqual(page.url())
+      expect(Math.max(0, excess)).toBe(0)
     }
     await page.goto('/?q=sofa')
     await page.locator('.product-card').first().tap()

@@ -48,7 +48,8 @@ describe('in a browser', needs(chromium), () => {
       expect(new URL(page.url()).searchParams.getAll('option')).toEqual(['Color:Green', 'Color:Red'])
       // Only a script keeps the menu open, and axe needs one too.
       if (!javaScriptEnabled) return
-      expect([await page.locator('.facet[open] :checked').count(), await findings(page)]).toEqual([2, []])
+      expect(await page.locator('.facet[open] :checked').count()).toBe(2)
+      expect(await findings(page)).toEqual([])
     },
   )
 

@@ -51,7 +51,8 @@ describe('the checkout', needs(chromium), () => {
     await page.fill('#code', 'wrong')
     await page.press('#code', 'Enter')
     await page.waitForSelector('#checkout-status:has-text("This code doesn’t exist")')
-    expect([await focusedId(page), await findings(page)]).toEqual(['code', []])
+    expect(await focusedId(page)).toBe('code')
+    expect(await findings(page)).toEqual([])
     await page.fill('#code', 'ten')
     await page.press('#code', 'Enter')
     await page.waitForSelector('#checkout-status:text-is("TEN applied. Total: $63.51")')
@@ -105,7 +106,8 @@ describe('the checkout', needs(chromium), () => {
     held[0]?.()
     await page.keyboard.type('er')
     const values = await Promise.all(['#code', '#name', '#city', '#country'].map((id) => page.inputValue(id)))
-    expect([values, await page.locator('#region').count()]).toEqual([['TE', 'Ada', 'Berlin', 'DE'], 0])
+    expect(values).toEqual(['TE', 'Ada', 'Berlin', 'DE'])
+    expect(await page.locator('#region').count()).toBe(0)
     await expectTotal(page, '$69.00')
   })
 
@@ -131,10 +133,8 @@ describe('the checkout', needs(chromium), () => {
     expect(await findings(page)).toEqual([])
     await page.click('#checkout')
     await expectTotal(page, '$64.10')
-    expect([await page.inputValue('#postalCode'), await page.locator('#region').count()]).toEqual([
-      '10115',
-      0,
-    ])
+    expect(await page.inputValue('#postalCode')).toBe('10115')
+    expect(await page.locator('#region').count()).toBe(0)
   })
 
   test('works without JavaScript, also when too little is left', async () => {

@@ -181,6 +181,7 @@ describe('a German shop', needs(chromium), () => {
     await shopper.page.goto('/products/vase')
     await inspect(shopper.page, 'de-sold-out', '49,90 € Inkl. MwSt. Zzgl. Versandkosten.', 'Ausverkauft')
     expect(await shopper.page.isDisabled('#add')).toBe(true)
-    expect([merchant.errors, shopper.errors]).toEqual([[], []])
+    expect(merchant.errors).toEqual([])
+    expect(shopper.errors).toEqual([])
   })
 })

@@ -131,7 +131,8 @@ describe('images in a browser', needs(chromium), () => {
     await rows.nth(0).getByLabel('Remove').check()
     await page.getByRole('button', { name: 'Save' }).first().click()
     const { json } = await fetchFrom(shop.app, '/api/products/shirt')
-    expect([json['title'], json['images']?.length]).toEqual(['A better shirt', 1])
+    expect(json['title']).toBe('A better shirt')
+    expect(json['images']?.length).toBe(1)
     expect(String(json['images']?.[0]?.['src'])).toMatch(/^\/pictures\//)
   })
 

@@ -46,7 +46,8 @@ describe('lost responses', needs(chromium), () => {
     await act()
     await page.waitForSelector(then)
     await page.waitForLoadState()
-    expect([request, wire.left]).toEqual([request, 0])
+    expect(request).toEqual(request)
+    expect(wire.left).toBe(0)
   }
 
   test('after two lost responses, each form takes effect once and each link opens', async () => {
@@ -111,7 +112,8 @@ describe('lost responses', needs(chromium), () => {
         await page.waitForSelector('.added, #cart, .neterror')
         if (page.url().startsWith('chrome-error:')) await page.reload()
         await page.goto(`${wire.url}/cart`)
-        expect([await page.inputValue('.cart input[type=number]'), wire.left]).toEqual([expected, 0])
+        expect(await page.inputValue('.cart input[type=number]')).toEqual(expected)
+        expect(wire.left).toBe(0)
       }
     },
   )

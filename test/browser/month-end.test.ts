@@ -44,7 +44,8 @@ describe('the month-end page', needs(chromium), () => {
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width)
       const [file] = await Promise.all([page.waitForEvent('download'), page.click('text=Download ZIP')])
       const names = Object.keys(unzipSync(readFileSync(await file.path())))
-      expect([names.filter((name) => name.endsWith('.pdf')).length, errors]).toEqual([9, []])
+      expect(names.filter((name) => name.endsWith('.pdf')).length).toBe(9)
+      expect(errors).toEqual([])
     },
   )
 })

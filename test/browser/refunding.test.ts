@@ -33,10 +33,8 @@ describe('the refund page', needs(chromium), () => {
       expect(javaScriptEnabled ? await findings(page) : []).toEqual([])
       await page.click('[name=confirm]')
       await page.waitForSelector('.badge.partially-refunded')
-      expect([await page.textContent('.history'), errors]).toEqual([
-        expect.stringMatching(/re_1[^]*\$134.99/),
-        [],
-      ])
+      expect(await page.textContent('.history')).toEqual(expect.stringMatching(/re_1[^]*\$134.99/))
+      expect(errors).toEqual([])
     },
   )
 })

@@ -167,7 +167,9 @@ describe('snippets', needs(chromium), () => {
     )
 
     await page.goto(pathname)
-    expect([await page.locator('iframe').count(), listPurchases().length, errors]).toEqual([0, 2, []])
+    expect(await page.locator('iframe').count()).toBe(0)
+    expect(listPurchases().length).toBe(2)
+    expect(errors).toEqual([])
   })
 
   test('a snippet can’t read the admin, act as staff, or script a window that it opens', async () => {
@@ -230,6 +232,7 @@ describe('snippets', needs(chromium), () => {
         request.send()
       }),
     ])`)
-    expect([statuses, errors]).toEqual([[200, 200], []])
+    expect(statuses).toEqual([200, 200])
+    expect(errors).toEqual([])
   })
 })

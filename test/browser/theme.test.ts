@@ -141,10 +141,8 @@ describe('the theme', needs(chromium), () => {
     await page.goto('/')
     const readStyle = (selector: string, name: string) =>
       page.evaluate(`getComputedStyle(document.querySelector('${selector}')).${name}`)
-    expect([
-      await readStyle('.announcement-bar', 'backgroundColor'),
-      await readStyle('.submenu a', 'order'),
-    ]).toEqual(['rgb(1, 2, 3)', '7'])
+    expect(await readStyle('.announcement-bar', 'backgroundColor')).toBe('rgb(1, 2, 3)')
+    expect(await readStyle('.submenu a', 'order')).toBe('7')
     expect(errors).toEqual([])
   })
 })

@@ -163,7 +163,8 @@ test('the event stream resumes on another node without duplicates', async () => 
     first.stop()
   })
   await expect(following).rejects.toBe(enough)
-  expect([sentences, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
+  expect(sentences).toEqual(['n1 died', 'n2 leads'])
+  expect(sinces).toEqual(['2026-01-01T00:00:01.000Z'])
 })
 
 test('retries an import on the next node with the same idempotency key', { tags: 'scale' }, async () => {

@@ -145,7 +145,8 @@ test(
       ),
     )
     const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
-    expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])
+    expect(real.exitCode).toBe(0)
+    expect(real.json).toEqual(expect.objectContaining({ updated: 1, rejected: [] }))
     expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
   },
 )
@@ -167,7 +168,8 @@ test(
 test('an import with an invalid line exits with 1 and reports the line', async () => {
   writeFileSync(file('bad.jsonl'), '{"handle":"x"}\n')
   const { exitCode, text } = await souk('import', file('bad.jsonl'))
-  expect([exitCode, text]).toEqual([1, expect.stringMatching(/^line 1 rejected: /)])
+  expect(exitCode).toBe(1)
+  expect(text).toEqual(expect.stringMatching(/^line 1 rejected: /))
   await expect(souk('import', file('missing.csv'))).rejects.toThrow(/can't read .*missing\.csv: ENOENT/)
   await expect(souk('import', file('token'))).rejects.toThrow('pass --format')
 })

@@ -251,7 +251,8 @@ describe('alerts', () => {
     () => {
       const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
       const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
-      expect([rule?.alert, rule?.expr]).toEqual(['SoukNodeUnreachable', 'up{job="souk"} == 0'])
+      expect(rule?.alert).toBe('SoukNodeUnreachable')
+      expect(rule?.expr).toBe('up{job="souk"} == 0')
       raised.set(rule as Rule, { before: up(1), now: up(0) })
     },
   )
@@ -284,7 +285,8 @@ describe('alerts', () => {
       const file = join(directory, 'test.yaml')
       writeFileSync(file, stringify({ rule_files: [path], tests: [...raised].map(promtoolTest) }))
       const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })
-      expect([status, `${stdout}${stderr}`]).toEqual([0, expect.stringContaining('SUCCESS')])
+      expect(status).toBe(0)
+      expect(`${stdout}${stderr}`).toEqual(expect.stringContaining('SUCCESS'))
     },
   )
 

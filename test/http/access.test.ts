@@ -44,7 +44,8 @@ describe('problems', () => {
       'disk-full',
       'storage-failed',
     ])
-    expect([problemKinds['outcome-unknown'].status, problemKinds['key-reused'].status]).toEqual([504, 422])
+    expect(problemKinds['outcome-unknown'].status).toBe(504)
+    expect(problemKinds['key-reused'].status).toBe(422)
   })
 
   test('404 and 405, with Allow', async () => {
@@ -59,7 +60,8 @@ describe('problems', () => {
     ])
       expect((await fetchFrom(app, path)).json).toMatchObject({ type: '/problems/not-found', status: 404 })
     const wrong = await fetchFrom(app, '/api/products', { method: 'DELETE' })
-    expect([wrong.status, wrong.headers.get('allow')]).toEqual([405, 'GET, HEAD'])
+    expect(wrong.status).toBe(405)
+    expect(wrong.headers.get('allow')).toBe('GET, HEAD')
     expect((await fetchFrom(app, '/api/cart/items/X', { method: 'POST' })).headers.get('allow')).toBe(
       'PUT, DELETE',
     )
@@ -80,7 +82,8 @@ describe('problems', () => {
     const data = { type: 'no', term: 3 }
     failWith(new SoukError('no-primary', 'there is no primary', data, { retryAfterSeconds: 0.2 }))
     const response = await put()
-    expect([response.status, response.headers.get('retry-after')]).toEqual([503, '1'])
+    expect(response.status).toBe(503)
+    expect(response.headers.get('retry-after')).toBe('1')
     expect(response.json).toMatchObject({
       type: '/problems/no-primary',
       term: 3,
@@ -126,7 +129,8 @@ describe('bodies', () => {
       body,
       type: 'application/json',
     })
-    expect([response.status, response.json['type']]).toEqual([400, '/problems/invalid-request'])
+    expect(response.status).toBe(400)
+    expect(response.json['type']).toBe('/problems/invalid-request')
   })
 
   test('invalid UTF-8 is 400', async () => {
@@ -139,7 +143,8 @@ describe('bodies', () => {
     const { app } = await stockedShop()
     const body = `{"x":"${'a'.repeat(64 * 1024)}"}`
     const response = await fetchFrom(app, '/api/session', { body, type: 'application/json' })
-    expect([response.status, response.json['type']]).toEqual([413, '/problems/too-large'])
+    expect(response.status).toBe(413)
+    expect(response.json['type']).toBe('/problems/too-large')
     const declared = { 'content-length': String(importSizeBytesMax + 1) }
     const file = { body: 'Handle\n', type: 'text/csv', headers: { ...asAdmin, ...declared } }
     expect((await fetchFrom(app, '/api/admin/import', file)).status).toBe(413)
@@ -207,11 +212,13 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, '/readyz')).status).toBe(200)
     for (const query of ['?orders', '?orders=1']) {
       const waiting = await fetchFrom(app, `/readyz${query}`)
-      expect([waiting.status, waiting.json['detail']]).toEqual([503, sentence])
+      expect(waiting.status).toBe(503)
+      expect(waiting.json['detail']).toEqual(sentence)
     }
     cluster.ready = () => ({ ready: false, reason: 'not a member yet', isRemoved: false })
     const unready = await fetchFrom(app, '/readyz')
-    expect([unready.status, unready.headers.get('retry-after')]).toEqual([503, '1'])
+    expect(unready.status).toBe(503)
+    expect(unready.headers.get('retry-after')).toBe('1')
     expect(unready.json['detail']).toContain('not a member yet')
     expect((await fetchFrom(app, '/readyz?orders')).json['type']).toBe('/problems/behind')
     const metrics = await fetchFrom(app, '/metrics')
@@ -228,11 +235,10 @@ describe('the cluster', () => {
     const path = '/api/admin/log-level'
     const put = async (json: unknown, headers = asAdmin as { [name: string]: string }) =>
       (await fetchFrom(app, path, { method: 'PUT', headers, json })).status
-    expect([await put({ level: 'warn' }), (await fetchFrom(app, path, { headers: asAdmin })).json]).toEqual([
-      200,
-      { level: 'warn' },
-    ])
-    expect([await put({ level: 'loud' }), await put({ level: 'debug' }, {})]).toEqual([400, 401])
+    expect(await put({ level: 'warn' })).toBe(200)
+    expect((await fetchFrom(app, path, { headers: asAdmin })).json).toEqual({ level: 'warn' })
+    expect(await put({ level: 'loud' })).toBe(400)
+    expect(await put({ level: 'debug' }, {})).toBe(401)
     expect((await fetchFrom(app, path, { headers: asAdmin })).json).toEqual({ level: 'warn' })
   })
 
@@ -302,7 +308,9 @@ describe('the cluster', () => {
       '/cluster',
     ]) {
       const { headers } = await fetchFrom(app, path)
-      expect([path, headers.get('souk-node'), headers.get('souk-catalog-version')]).toEqual([path, 'n1', '3'])
+      expect(path).toEqual(path)
+      expect(headers.get('souk-node')).toBe('n1')
+      expect(headers.get('souk-catalog-version')).toBe('3')
     }
   })
 })
@@ -324,10 +332,12 @@ describe('sockets', () => {
     const server = await app.app.listen('127.0.0.1', 0)
     const base = `http://127.0.0.1:${server.port}`
     const response = await fetch(`${base}/api/products`)
-    expect([response.status, response.headers.get('souk-node')]).toEqual([200, 'n1'])
+    expect(response.status).toBe(200)
+    expect(response.headers.get('souk-node')).toBe('n1')
     await response.body?.cancel()
     const missing = await fetch(`${base}/nothing`)
-    expect([missing.status, missing.headers.get('souk-catalog-version')]).toEqual([404, '3'])
+    expect(missing.status).toBe(404)
+    expect(missing.headers.get('souk-catalog-version')).toBe('3')
     await missing.body?.cancel()
     const raw = async (request: string): Promise<string> => {
       const socket = connect(server.port, '127.0.0.1')

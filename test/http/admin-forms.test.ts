@@ -30,7 +30,8 @@ test('a webhook keeps every event type and subject', async () => {
 test('a discount keeps days of any year, but a mistyped year is rejected', async () => {
   const days = { startsAt: longAgo, endsAt: farAhead }
   const { app, save } = await store('/admin/discounts/FREE', { value: { type: 'free-shipping' }, ...days })
-  expect([await save({ firstDay: '0027-01-31' }), await save()]).toEqual([400, 303])
+  expect(await save({ firstDay: '0027-01-31' })).toBe(400)
+  expect(await save()).toBe(303)
   expect(await app.node.discounts.get('FREE')).toMatchObject(days)
 })
 

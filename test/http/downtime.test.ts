@@ -44,10 +44,12 @@ test('three days of downtime count for deadlines, keys and events', { tags: 'sca
   for (const host of cluster.hosts) expect(await useKey(host)).toBe(401)
   const later = await buy(false)
   expect(toDay((await admin('events')).json['items']!.at(-1)!['timestamp'])).toBe(3)
-  expect([await getStatus(earlier), app().node.cluster.view().condition.state]).toEqual(['placed', 'well'])
+  expect(await getStatus(earlier)).toBe('placed')
+  expect(app().node.cluster.view().condition.state).toBe('well')
 
   await restartOnDay(5)
-  expect([await getStatus(earlier), await getStatus(later)]).toEqual(['cancelled', 'placed'])
+  expect(await getStatus(earlier)).toBe('cancelled')
+  expect(await getStatus(later)).toBe('placed')
 })
 
 test(
@@ -100,12 +102,15 @@ test('a doubted jump ends keys, but cancels nothing, and leaves no trace on an i
   cluster.hosts[0]?.start()
   await cluster.runFor(15_000)
   await buy(true)
-  expect([await useKey(), (await admin(`orders/${unpaid.id}`)).json['status']]).toEqual([401, 'placed'])
+  expect(await useKey()).toBe(401)
+  expect((await admin(`orders/${unpaid.id}`)).json['status']).toBe('placed')
 
   cluster.primary?.setClock(0)
   await cluster.runFor(15_000)
   const [invoice] = (await admin('invoices')).json['items']!
-  expect([await useKey(), toDay(invoice!['orderedAt']), toDay(invoice!['paidAt'])]).toEqual([200, 0, 0])
+  expect(await useKey()).toBe(200)
+  expect(toDay(invoice!['orderedAt'])).toBe(0)
+  expect(toDay(invoice!['paidAt'])).toBe(0)
 })
 
 test('a held invoice names its buyer, although she was erased meanwhile', async () => {
@@ -139,5 +144,6 @@ test.for([
   if (how === 'corrected') cluster.primary?.setClock(0)
   else await admin('cluster/clock-confirmation', 'POST')
   await cluster.runFor(15_000)
-  expect([await listInvoiceDays(), app().node.cluster.view().condition.state]).toEqual([[day], 'well'])
+  expect(await listInvoiceDays()).toEqual([day])
+  expect(app().node.cluster.view().condition.state).toBe('well')
 })

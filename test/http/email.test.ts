@@ -31,7 +31,8 @@ test.each([
   ['ａｄａ＠ｅｘａｍｐｌｅ．ｏｒｇ', 'ada@example.org'],
   ['o’brien@example.ie', "o'brien@example.ie"],
 ])('%s is stored as %s', (email, expected) => {
-  expect([emailField.parse(email), emailField.parse(formatEmail(expected))]).toEqual([expected, expected])
+  expect(emailField.parse(email)).toEqual(expected)
+  expect(emailField.parse(formatEmail(expected))).toEqual(expected)
 })
 
 test.each([
@@ -63,12 +64,14 @@ test('an account is found under every spelling of its address', async () => {
     await fetchFrom(app, path, { json: { email, password: 'correct horse' } })
   const { json } = await send('/api/accounts', 'JÖRG@Möbel.example')
   const email = String(json['user']?.['email'])
-  expect([email, normalizeEmail(email)]).toEqual(['jörg@xn--mbel-5qa.example', email])
+  expect(email).toBe('jörg@xn--mbel-5qa.example')
+  expect(normalizeEmail(email)).toEqual(email)
   expect((await send('/api/accounts', email)).json['type']).toBe('/problems/email-taken')
   for (const spelling of [email, 'jo\u0308rg@möbel.example\u200b']) {
     const shopper = new Shopper(app)
     await shopper.post('/login', { email: spelling, password: 'correct horse', next: '/account' })
-    expect([shopper.path, shopper.text]).toEqual(['/account', expect.stringContaining('jörg@möbel.example')])
+    expect(shopper.path).toBe('/account')
+    expect(shopper.text).toEqual(expect.stringContaining('jörg@möbel.example'))
   }
   await new Shopper(app).post('/forgot', { email: 'jörg@möbel.example', key: 'k' })
   expect((await fetchFrom(app, '/api/admin/events', { headers: asAdmin })).text).toContain(

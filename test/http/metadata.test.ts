@@ -82,8 +82,10 @@ test('metadata beyond the limits is refused at its field', async () => {
       await cart.add(metadata),
       await cart.order({ metadata }),
       await patch(app, productPath, { metadata }),
-    ])
-      expect([response.status, response.text]).toEqual([400, expect.stringContaining('metadata')])
+    ]) {
+      expect(response.status).toBe(400)
+      expect(response.text).toEqual(expect.stringContaining('metadata'))
+    }
   expect((await patch(app, productPath, { metadata: fill(50) })).status).toBe(200)
   expect((await patch(app, productPath, { metadata: { more: 'v' } })).status).toBe(400)
   const largest = fill(50, 'v'.repeat(500))
@@ -135,7 +137,8 @@ test('other metadata makes another cart line, which its id names', async () => {
   expect(json['items']).toMatchObject([{ quantity: 2 }, { quantity: 1, metadata: { text: 'Bob' } }])
   const ids = json['items']!.map((item) => String(item['id']))
   const ambiguous = await cart.send('DELETE', '/api/cart/items/LAMP')
-  expect([ambiguous.status, ambiguous.json['lines']]).toEqual([409, ids])
+  expect(ambiguous.status).toBe(409)
+  expect(ambiguous.json['lines']).toEqual(ids)
   await cart.add({})
   await cart.send('PUT', '/api/cart/items/LAMP', { quantity: 7 })
   await cart.send('PUT', `/api/cart/items/${ids[0]}`, { quantity: 5 })

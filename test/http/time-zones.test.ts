@@ -27,7 +27,8 @@ test('every node shows, filters and exports by the shop’s time zone, and follo
       expect((await clerk.get(path)).text).toContain(text)
     const count = async (query: string) =>
       (await fetchFrom(other, `/api/admin/orders?${query}`, { headers: asAdmin })).json['items']!.length
-    expect([await count(`from=${day}`), await count(`to=${day}`)]).toEqual([1, 0])
+    expect(await count(`from=${day}`)).toBe(1)
+    expect(await count(`to=${day}`)).toBe(0)
     expect(await count('to=2026-01-01')).toBe(day < '2026' ? 1 : 0)
     expect((await clerk.get('/admin/orders/export')).text).toMatch(
       new RegExp(`,${day}T[\\d:.]+[${offset[0]}]${offset.slice(1)},`),

@@ -49,11 +49,9 @@ test('every operation rejects an unknown field by name, also if it takes no body
     // Stripe defines the fields of its events.
     if (request.method === 'GET' || isUpload || path === '/api/stripe/webhook') continue
     const { json } = await fetchFrom(app, path, { ...request, json: { surplus: 1 } })
-    expect([path, json['status'], json['errors']?.[0]]).toEqual([
-      path,
-      400,
-      { path: 'surplus', message: 'unknown field' },
-    ])
+    expect(path).toEqual(path)
+    expect(json['status']).toBe(400)
+    expect(json['errors']?.[0]).toEqual({ path: 'surplus', message: 'unknown field' })
   }
 })
 
@@ -61,7 +59,9 @@ test('every operation rejects an unknown query parameter by name', { tags: 'scal
   const { app } = await stockedShop()
   for (const { path, request } of await listOperations(app)) {
     const { json } = await fetchFrom(app, `${path}?surplus=1`, request)
-    expect([path, json['status'], json['errors']?.[0]?.['path']]).toEqual([path, 400, 'surplus'])
+    expect(path).toEqual(path)
+    expect(json['status']).toBe(400)
+    expect(json['errors']?.[0]?.['path']).toBe('surplus')
   }
 })
 
@@ -94,7 +94,8 @@ test('the response cache skips no query check; pages and probes ignore tracking 
   for (const [path, status] of Object.entries(expected)) {
     const response = await fetch(`http://127.0.0.1:${port}${path}`)
     await response.arrayBuffer()
-    expect([path, response.status]).toEqual([path, status])
+    expect(path).toEqual(path)
+    expect(response.status).toEqual(status)
   }
 })
 

@@ -57,13 +57,15 @@ test('the sample shop has rates, a seller, stock and a code, which no later laun
   expect(await read('setup')).toMatchObject({ sample: { ...counts, shippingRates: 3, taxRates: 4 } })
   const deleted = await api.request('n1', '/api/admin/discounts/WELCOME10', { ...admin, method: 'DELETE' })
   await prepared.cluster.command('up', '3')
-  expect([deleted.status, (await read('discounts'))['items']]).toEqual([204, []])
+  expect(deleted.status).toBe(204)
+  expect((await read('discounts'))['items']).toEqual([])
 })
 
 test('a product list can be paginated across nodes', async () => {
   const handles = (await fetchAllPages('/api/products?limit=100&sort=-price')).map(({ handle }) => handle)
   const { total } = (await api.request('n1', '/api/products?limit=1')).json
-  expect([new Set(handles).size, handles.length]).toEqual([total, total])
+  expect(new Set(handles).size).toEqual(total)
+  expect(handles.length).toEqual(total)
 })
 
 test('a cart deduplicates by key, is readable at any node, and responses name its home server', async () => {
@@ -71,7 +73,8 @@ test('a cart deduplicates by key, is readable at any node, and responses name it
   const expected = `${home} ${api.cluster.url(home)}`
   for (const [index, node] of nodes.entries()) {
     const added = await api.add(node, token, 'SHADE', 2, `key-${index}`)
-    expect([added.headers.get('souk-cart-acks'), added.headers.get('souk-home')]).toEqual(['2/2', expected])
+    expect(added.headers.get('souk-cart-acks')).toBe('2/2')
+    expect(added.headers.get('souk-home')).toEqual(expected)
     for (const other of nodes) {
       const again = await api.add(other, token, 'SHADE', 2, `key-${index}`)
       const { json: cart } = await api.request(other, '/api/cart', { token })
@@ -104,7 +107,8 @@ describe('an order', () => {
     const path = `/api/orders/${placed.json['id'] as string}`
     for (const node of nodes) {
       const again = await api.order(node, token, 'order-1', body)
-      expect([again.status, again.json]).toEqual([201, placed.json])
+      expect(again.status).toBe(201)
+      expect(again.json).toEqual(placed.json)
       expect(outcome(await api.order(node, token, 'order-1', { ...body, note: 'other' }))).toBe(
         '422 key-reused',
       )
@@ -129,10 +133,8 @@ describe('an order', () => {
     const hash = getHash(await api.add('n1', token, 'SHADE'))
     await Promise.all(away.map((node) => api.cluster.pause(node)))
     const pending = await api.order(home, token, 'pending', { hash })
-    expect([pending.status, pending.json]).toEqual([
-      202,
-      expect.objectContaining({ status: 'pending', number: null }),
-    ])
+    expect(pending.status).toBe(202)
+    expect(pending.json).toEqual(expect.objectContaining({ status: 'pending', number: null }))
     const path = `/api/orders/${pending.json['id'] as string}`
     expect((await api.request(home, path, { token })).json).toMatchObject({ status: 'pending' })
     expect((await api.request(home, '/api/cart', { token })).json).toMatchObject({
@@ -151,11 +153,9 @@ describe('an order', () => {
     })
     for (const node of nodes) {
       const again = await api.order(node, token, 'pending', { hash })
-      expect([again.status, again.json['id'], again.json['status']]).toEqual([
-        201,
-        pending.json['id'],
-        'placed',
-      ])
+      expect(again.status).toBe(201)
+      expect(again.json['id']).toEqual(pending.json['id'])
+      expect(again.json['status']).toBe('placed')
     }
   })
 })
@@ -172,7 +172,8 @@ describe('the cluster', () => {
     const to = nodes.find((node) => node !== view.primary?.node) as string
     const order = { method: 'POST', token: api.admin, json: { node: to } }
     const handed = await api.request('n2', '/api/admin/cluster/primary', order)
-    expect([handed.status, handed.json['node']]).toEqual([200, to])
+    expect(handed.status).toBe(200)
+    expect(handed.json['node']).toEqual(to)
     expect(await waitForPrimary(api.cluster, nodes, view.primary?.node)).toBe(to)
   })
 

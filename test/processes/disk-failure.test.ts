@@ -84,7 +84,8 @@ test('a node whose disk fails exits with an error, and loses no acknowledged wri
     if (last === 200 || last === 201) acknowledged.push(number)
   }
   const { code, output } = await running.ended
-  expect([code, last]).toEqual([1, null])
+  expect(code).toBe(1)
+  expect(last).toBeNull()
   expect(output).toContain('SQLITE_IOERR_WRITE')
   expect(output).toContain('trusted')
 

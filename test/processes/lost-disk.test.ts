@@ -20,10 +20,8 @@ test('a node that lost its disk causes no split brain when the whole cluster res
       /n1 is not ready[^]*this node is not in a cluster yet/,
     )
     const readiness = await fetch(cluster.url('n1', '/readyz'))
-    expect([readiness.status, await readiness.text()]).toEqual([
-      503,
-      expect.stringContaining('no response from'),
-    ])
+    expect(readiness.status).toBe(503)
+    expect(await readiness.text()).toEqual(expect.stringContaining('no response from'))
     await Promise.all(['n2', 'n3'].map((node) => cluster.command('start', node)))
     await cluster.command('wipe', 'n1')
     const { nodes } = await cluster.command('start', 'n1')

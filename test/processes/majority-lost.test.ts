@@ -34,9 +34,7 @@ test('the survivor of three reports quorum loss and recovery in its log and its 
     await until('orders are taken', async () => (await probes())[2] === '200')
     await until('the log says that it is over', () => said('Orders resumed').length > 0)
     const [first, ...more] = said('Orders are waiting')
-    expect([first, more]).toEqual([
-      expect.objectContaining({ level: 'error', msg: expect.stringContaining(sentence) }),
-      [],
-    ])
+    expect(first).toEqual(expect.objectContaining({ level: 'error', msg: expect.stringContaining(sentence) }))
+    expect(more).toEqual([])
   })
 })

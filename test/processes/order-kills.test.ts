@@ -152,7 +152,8 @@ test(
       const some = ledger.orders.filter(({ status }) => status === 201).filter((_, index) => index % 10 === 0)
       for (const [index, { key, shopper, hash, number }] of some.entries()) {
         const again = await shopper.order(hash, key, index)
-        expect([again.status, again.order.number]).toEqual([201, number])
+        expect(again.status).toBe(201)
+        expect(again.order.number).toEqual(number)
       }
       expect(ledger.placed).toBeGreaterThanOrEqual(killsWanted * 2)
     })

@@ -209,7 +209,8 @@ test('an old Node.js gets a clear message', async () => {
   const { code, stderr } = await runPatched(
     `Object.defineProperty(process.versions, 'node', { value: '20.0.0' })`,
   )
-  expect([code, stderr]).toEqual([1, expect.stringContaining('Souk needs Node.js 26 or newer')])
+  expect(code).toBe(1)
+  expect(stderr).toEqual(expect.stringContaining('Souk needs Node.js 26 or newer'))
 })
 
 test('the licenses cover bundled code and copied assets', () => {

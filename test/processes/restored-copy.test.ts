@@ -66,7 +66,8 @@ async function expectNoOrderLost(
     ),
   )
   const copied = await cluster.run('start', 'n2')
-  expect([copied.code, cluster.log('n2')]).toEqual([1, expect.stringContaining(remedy)])
+  expect(copied.code).toBe(1)
+  expect(cluster.log('n2')).toEqual(expect.stringContaining(remedy))
   expect((await cluster.run('start', 'n2')).stderr).toContain(remedy)
   for (const node of ['n1', 'n3']) await cluster.restart(node)
   await cluster.command('wipe', 'n2', '--yes')

@@ -38,7 +38,8 @@ test('two nodes both store orders, wait while one is down, and need confirmation
     const waiting = await api.order('n2', token, 'twice', { hash: '*' })
     expect(outcome(waiting)).toBe('202')
     const stuck = await cluster.run('remove', 'n1', '--yes')
-    expect([stuck.code, stuck.stderr]).toEqual([1, expect.stringMatching(/Start n1\..*souk recover/)])
+    expect(stuck.code).toBe(1)
+    expect(stuck.stderr).toEqual(expect.stringMatching(/Start n1\..*souk recover/))
     await cluster.restart('n1')
     await until('the order that waited is placed', async () => {
       const { json: order } = await api.request('n2', `/api/orders/${String(waiting.json['id'])}`, { token })
@@ -46,18 +47,16 @@ test('two nodes both store orders, wait while one is down, and need confirmation
     })
 
     const unconfirmed = await cluster.run('remove', 'n1')
-    expect([unconfirmed.code, unconfirmed.stderr]).toEqual([
-      3,
+    expect(unconfirmed.code).toBe(3)
+    expect(unconfirmed.stderr).toEqual(
       expect.stringContaining('committed data would be on one disk, that of n2; pass --yes'),
-    ])
+    )
     const refused = await api.request('n2', '/api/admin/cluster/members/n1', {
       method: 'DELETE',
       token: api.admin,
     })
-    expect([outcome(refused), refused.json['detail']]).toEqual([
-      '409 needs-confirmation',
-      expect.stringContaining('?confirm=one-disk'),
-    ])
+    expect(outcome(refused)).toBe('409 needs-confirmation')
+    expect(refused.json['detail']).toEqual(expect.stringContaining('?confirm=one-disk'))
     expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n1', 'n2'])
     await cluster.command('remove', 'n1', '--yes')
     expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n2'])

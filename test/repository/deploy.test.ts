@@ -149,7 +149,8 @@ test(
         )
       const { status, stderr } = spawnSync('systemd-analyze', ['verify', ...paths], { encoding: 'utf8' })
       // systemd also loads this machine's own units, and may warn about them.
-      expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
+      expect(status).toBe(0)
+      expect(stderr.split('\n').filter((line) => line.includes('souk'))).toEqual([])
     } finally {
       rmSync(directory, { recursive: true })
     }

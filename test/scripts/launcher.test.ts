@@ -192,7 +192,8 @@ describe('the data directory', () => {
 
   test('stores --currency, and refuses another later', () => {
     const record = newRecord(parseOptions(['--currency', 'eur'], { SOUK_CURRENCY: 'GBP' }))
-    expect([record.currency, fresh.currency]).toEqual(['EUR', 'USD'])
+    expect(record.currency).toBe('EUR')
+    expect(fresh.currency).toBe('USD')
     expect(parseOptions([], { SOUK_CURRENCY: 'GBP' }).currency).toBe('GBP')
     for (const given of [null, 'EUR']) checkCurrency(directory, record.currency, given)
     expect(() => checkCurrency(directory, record.currency, 'USD')).toThrow(/sells in EUR.*can't be changed/)

@@ -93,7 +93,8 @@ describe('the order of preference', () => {
   test('the copy from npm comes last, with a line that says so', async () => {
     const { runNode, calls } = createMachine({ node: unusableNode, npm })
     const { stdout, stderr } = await runNode()
-    expect([stdout, stderr]).toEqual(['npm\n', expect.stringContaining("from npm, a volunteer's copy")])
+    expect(stdout).toBe('npm\n')
+    expect(stderr).toEqual(expect.stringContaining("from npm, a volunteer's copy"))
     expect(calls()).toEqual([expect.stringMatching(/^npm pack .* node-[\w-]+@26\.\d+\.\d+$/)])
   })
 
@@ -122,7 +123,8 @@ describe('an installation', () => {
     expect(machine.countEntries()).toBe(1)
     machine.add('conda', conda)
     expect((await machine.runNode()).stdout).toBe('conda-forge\n')
-    expect([machine.calls().length, machine.countEntries()]).toEqual([2, 2])
+    expect(machine.calls().length).toBe(2)
+    expect(machine.countEntries()).toBe(2)
   })
 
   test('is replaced when the pins change, or its files are gone', async () => {
@@ -130,7 +132,8 @@ describe('an installation', () => {
     await runNode()
     fs.writeFileSync(pins, 'conda-forge nodejs=27\n')
     await runNode()
-    expect([calls().at(-1), countEntries()]).toEqual([expect.stringMatching(/nodejs=27$/), 2])
+    expect(calls().at(-1)).toEqual(expect.stringMatching(/nodejs=27$/))
+    expect(countEntries()).toBe(2)
     for (const path of fs.globSync('*-*', { cwd: home })) fs.rmSync(join(home, path), { recursive: true })
     expect((await runNode()).stdout).toBe('conda-forge\n')
   })
@@ -142,9 +145,11 @@ describe('an installation', () => {
     const slow = machine.runNode()
     await expect.poll(() => machine.calls().length).toBe(1)
     machine.add('micromamba', conda)
-    expect([(await machine.runNode()).stdout, machine.countEntries()]).toEqual(['conda-forge\n', 3])
+    expect((await machine.runNode()).stdout).toBe('conda-forge\n')
+    expect(machine.countEntries()).toBe(3)
     fs.rmSync(join(machine.fakes, 'hold'))
-    expect([(await slow).stdout, machine.countEntries()]).toEqual(['conda-forge\n', 2])
+    expect((await slow).stdout).toBe('conda-forge\n')
+    expect(machine.countEntries()).toBe(2)
   })
 
   test('serves concurrent starts', async () => {
@@ -160,7 +165,8 @@ describe('an installation', () => {
     // Permissions would not stop root.
     fs.writeFileSync(home, '')
     const stderr = expect.stringMatching(/^souk: can't install .* as the owner of the checkout\.\n$/)
-    expect([await runNode(), calls()]).toEqual([{ code: 1, stdout: '', stderr }, []])
+    expect(await runNode()).toEqual({ code: 1, stdout: '', stderr })
+    expect(calls()).toEqual([])
   })
 
   test('costs later commands no check, of it or of an old Node.js', async () => {
@@ -186,7 +192,8 @@ test('without packages, souk says how to install them', async () => {
   const { run, checkout, calls } = createMachine({ conda })
   fs.rmdirSync(join(checkout, 'node_modules'))
   const stderr = `souk: the packages are not installed. Run npm ci in ${checkout}.\n`
-  expect([await run('souk', 'status'), calls()]).toEqual([{ code: 1, stdout: '', stderr }, []])
+  expect(await run('souk', 'status')).toEqual({ code: 1, stdout: '', stderr })
+  expect(calls()).toEqual([])
 })
 
 describe('the check', () => {
@@ -207,7 +214,8 @@ describe('the check', () => {
 
   test('accepts a Node.js without Temporal', async () => {
     const { code, stdout } = await runProgram(process.execPath, after('delete globalThis.Temporal'))
-    expect([code, stdout]).toEqual([0, `${dirname(process.execPath)}\n`])
+    expect(code).toBe(0)
+    expect(stdout).toEqual(`${dirname(process.execPath)}\n`)
   })
 })
 
@@ -218,7 +226,8 @@ describe('the launcher’s help', () => {
       const { run, calls, countEntries } = createMachine({ node: unusableNode, conda, npm })
       const stdout = expect.stringMatching(/^usage: launch-cluster.sh/)
       expect(await run('launch-cluster.sh', ...args)).toEqual({ code: 0, stdout, stderr: '' })
-      expect([calls(), countEntries()]).toEqual([[], 0])
+      expect(calls()).toEqual([])
+      expect(countEntries()).toBe(0)
     },
   )
 

@@ -46,11 +46,9 @@ describe('flags', () => {
 
   test('--admin-http determines the node URL', () => {
     const { http, adminHttp, nodeConfig } = run([...needed, '--admin-http=10.0.0.1:9090'])
-    expect([http.port, adminHttp, nodeConfig.nodeUrl]).toEqual([
-      8081,
-      { host: '10.0.0.1', port: 9090 },
-      'http://10.0.0.1:9090',
-    ])
+    expect(http.port).toBe(8081)
+    expect(adminHttp).toEqual({ host: '10.0.0.1', port: 9090 })
+    expect(nodeConfig.nodeUrl).toBe('http://10.0.0.1:9090')
   })
 
   test('links in e-mails use the storefront address, not the admin address', () => {
@@ -141,14 +139,16 @@ describe('flags', () => {
   ])('the host a that listens at %s, with --join=%s, is reached at %s', (p2p, join, address) => {
     const flags = needed.filter((flag) => !/^--(name|p2p)/.test(flag))
     const { nodeConfig } = run([...flags, `--p2p=${p2p}`, `--join=${join}`], {}, 'a')
-    expect([nodeConfig.node, nodeConfig.p2p]).toEqual(['a', address])
+    expect(nodeConfig.node).toBe('a')
+    expect(nodeConfig.p2p).toEqual(address)
   })
 
   test('a wildcard address is allowed when a public address is given', () => {
     const open = ['--p2p=0.0.0.0:9080', '--http=[::]:8080', '--p2p-public=a.example:9080']
     const { nodeConfig, p2pListen, http } = run([...needed, ...open])
     expect(nodeConfig).toMatchObject({ p2p: 'a.example:9080', nodeUrl: 'http://a.example:8080' })
-    expect([p2pListen, http.host]).toEqual(['0.0.0.0:9080', '::'])
+    expect(p2pListen).toBe('0.0.0.0:9080')
+    expect(http.host).toBe('::')
   })
 
   test.each([
@@ -163,7 +163,8 @@ describe('flags', () => {
   test('the public URL is separate from the node URL', () => {
     expect(run(needed).publicUrl).toBeNull()
     const { publicUrl, nodeConfig } = run([...needed, '--public-url=https://shop.example/'])
-    expect([publicUrl, nodeConfig.nodeUrl]).toEqual(['https://shop.example', 'http://127.0.0.1:8081'])
+    expect(publicUrl).toBe('https://shop.example')
+    expect(nodeConfig.nodeUrl).toBe('http://127.0.0.1:8081')
   })
 
   test('URLs become ASCII, which Stripe, sitemaps and HTTP headers require', () => {

@@ -28,7 +28,9 @@ test('an image is an owner-only file whose mtime is when it was last needed', as
   expect(statSync(path).mode & 0o777).toBe(0o700)
   const read = async (start: number, sizeBytes: number): Promise<string> =>
     Buffer.from((await images.read(name, start, sizeBytes)) ?? []).toString()
-  expect([await read(2, 3), await read(8, 100), await read(20, 5)]).toEqual(['234', '89', ''])
+  expect(await read(2, 3)).toBe('234')
+  expect(await read(8, 100)).toBe('89')
+  expect(await read(20, 5)).toBe('')
   expect(await Array.fromAsync(images.list())).toEqual([{ name, neededAtMs: 5_000 }])
   await images.markNeeded(name, 9_000)
   await images.markNeeded(other, 9_000)

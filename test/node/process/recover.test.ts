@@ -333,11 +333,9 @@ describe('a non-voter that survived', () => {
     ).toContain('killed')
     expect(await attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
     const state = readState(directory)
-    expect([state.orders, state.catalog, state.applied]).toEqual([
-      [null, null, null],
-      whole.catalog,
-      [true, 1, 'log'],
-    ])
+    expect(state.orders).toEqual([null, null, null])
+    expect(state.catalog).toEqual(whole.catalog)
+    expect(state.applied).toEqual([true, 1, 'log'])
   })
 })
 

@@ -81,7 +81,8 @@ test('reuses a connection, and replaces one that the server has dropped or refus
   server.password = 'new'
   expect(await sendAndCount()).toEqual(['sender', 2])
   server.password = null
-  expect([await sendAndCount(), server.mails.length]).toEqual([[null, 3], 5])
+  expect(await sendAndCount()).toEqual([null, 3])
+  expect(server.mails.length).toBe(5)
 })
 
 test('closes its connections at rest', { tags: 'scale' }, async () => {

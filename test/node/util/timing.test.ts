@@ -56,7 +56,8 @@ test('a watermark wait ends when the target is reached or on timeout, and leaks 
   const waits = [1, 2, 3].map((least) => watermark.reached(least, 1_000))
   value = 2
   watermark.notify()
-  expect([watermark.waiterCount, timers.size]).toEqual([1, 1])
+  expect(watermark.waiterCount).toBe(1)
+  expect(timers.size).toBe(1)
   for (const fire of timers) fire()
   const [one, two, three] = await Promise.all(waits)
   expect({ one, two, three }).toEqual({ one: true, two: true, three: false })

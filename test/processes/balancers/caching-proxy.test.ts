@@ -71,9 +71,12 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
       const responses = []
       for (const { open } of [...browsers, createBrowser()]) responses.push(await open(path))
       const statuses = responses.map(({ headers }) => headers['cache-status'])
-      expect([path, statuses]).toEqual([path, ['MISS', 'REVALIDATED', 'REVALIDATED', 'REVALIDATED']])
+      expect(path).toEqual(path)
+      expect(statuses).toEqual(['MISS', 'REVALIDATED', 'REVALIDATED', 'REVALIDATED'])
       for (const { status, headers, text } of responses) {
-        expect([status, headers['set-cookie'], headers['souk-home']]).toEqual([200, undefined, undefined])
+        expect(status).toBe(200)
+        expect(headers['set-cookie']).toBeUndefined()
+        expect(headers['souk-home']).toBeUndefined()
         expect(text).not.toMatch(/Ada|Grace|name="key"/)
       }
     }
@@ -89,7 +92,8 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
         expect(text).not.toMatch(new RegExp(others.join('|'), 'i'))
         keys.push(...Array.from(text.matchAll(/name="key" value="([^"]+)"/g), ([, key]) => key))
       }
-      expect([cookies.get('souk_session'), cookies.get('souk_items')]).toEqual([session, String(at + 1)])
+      expect(cookies.get('souk_session')).toEqual(session)
+      expect(cookies.get('souk_items')).toEqual(String(at + 1))
     }
     expect(keys.length).toBeGreaterThan(2 * browsers.length)
     expect(new Set(keys).size).toBe(keys.length)

@@ -84,7 +84,8 @@ for (const shipped of shippedBalancers) {
       const plain = new WebClient(balancer.plain)
       const { status, headers } = await plain.request('/cart?a=b', { method: 'POST', body: 'c' })
       plain.close()
-      expect([status, headers.location]).toEqual([308, `https://${shopHost}/cart?a=b`])
+      expect(status).toBe(308)
+      expect(headers.location).toEqual(`https://${shopHost}/cart?a=b`)
       nodes.expect()
       await client.request('/', { headers: { 'x-forwarded-for': '1.1.1.1', 'x-forwarded-proto': 'http' } })
       expect(nodes.received).toMatchObject([
@@ -150,7 +151,9 @@ for (const shipped of shippedBalancers) {
       for (const request of [{}, order, withoutKey]) {
         nodes.expect('busy', 'busy', 'busy', 'busy')
         const { status, headers, text: body } = await client.request('/api/cart', request)
-        expect([status, headers['retry-after'], body]).toEqual([503, '2', expect.stringContaining('is busy')])
+        expect(status).toBe(503)
+        expect(headers['retry-after']).toBe('2')
+        expect(body).toEqual(expect.stringContaining('is busy'))
       }
       // No node may be marked as down.
       nodes.expect()
@@ -171,7 +174,9 @@ for (const shipped of shippedBalancers) {
       for (const path of ['/api/admin/import', '/api/admin/pictures', '/admin/pictures?index=0']) {
         nodes.expect()
         const { status } = await client.request(path, { method: 'POST', body })
-        expect([path, status, nodes.received[0]?.body.length]).toEqual([path, 200, body.length])
+        expect(path).toEqual(path)
+        expect(status).toBe(200)
+        expect(nodes.received[0]?.body.length).toEqual(body.length)
       }
     })
 

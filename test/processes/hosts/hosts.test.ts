@@ -173,18 +173,17 @@ test('a shop grows to three hosts, and each command can be repeated', requiremen
     'debian-127-0-42-3 has joined https://shop.localhost, which now has 3 hosts',
   )
   for (const { files, machine } of [a, b, c]) {
-    expect([files.readFile('cluster-secret'), files.readFile('smtp-url'), machine.starts]).toEqual([
-      secret,
-      'smtp://127.0.0.1:1',
-      1,
-    ])
+    expect(files.readFile('cluster-secret')).toEqual(secret)
+    expect(files.readFile('smtp-url')).toBe('smtp://127.0.0.1:1')
+    expect(machine.starts).toBe(1)
     expect(statSync(joinPath(machine.configDirectory, 'admin-token')).mode & 0o777).toBe(0o640)
     expect(files.stored).not.toHaveProperty('SOUK_EXPECT')
   }
   await expect(a.init({ domain: 'other.localhost' })).rejects.toThrow('configure --public-url')
   await expect(b.configure({ SOUK_CURRENCY: 'EUR' })).rejects.toThrow('only to a new shop')
   await b.configure({ SOUK_SMTP_URL_FILE: '' }, { local: true })
-  expect([b.files.readFile('smtp-url'), b.machine.starts]).toEqual([null, 2])
+  expect(b.files.readFile('smtp-url')).toBeNull()
+  expect(b.machine.starts).toBe(2)
 
   await b.souk('status', '--wait', '1m')
   await a.loseDisk()
@@ -262,7 +261,8 @@ test('configure rotates secrets, and brings a host in line that it had to skip',
   const token = { SOUK_ADMIN_TOKEN_FILE: write('token', 'a-new-token-of-the-admin') }
   await expect(a.configure(token)).rejects.toThrow(/nothing was changed.\ndebian-127-0-42-3 can't be changed/)
   expect((await a.configure(token, { yes: true })).exitCode).toBe(1)
-  expect([a.machine.starts, b.machine.starts]).toEqual([1, 1])
+  expect(a.machine.starts).toBe(1)
+  expect(b.machine.starts).toBe(1)
   await c.machine.control('start')
   await waitForTroubles('debian-127-0-42-3 differs from debian and debian-127-0-42-2 in --admin-token-file.')
   const former = b.files.readFile('recovery-file')!

@@ -37,7 +37,9 @@ function runLine(line: string, directory: string, env: NodeJS.ProcessEnv): strin
     env,
     encoding: 'utf8',
   })
-  expect([line, status, stderr]).toEqual([line, 0, ''])
+  expect(line).toEqual(line)
+  expect(status).toBe(0)
+  expect(stderr).toBe('')
   return stdout
 }
 

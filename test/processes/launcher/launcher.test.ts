@@ -111,10 +111,8 @@ describe('up', () => {
     try {
       await once(intruder, 'listening')
       const { code, stderr } = await cluster.run('up', '1')
-      expect([code, stderr]).toEqual([
-        1,
-        expect.stringContaining(`port ${cluster.basePort} (shop) is in use`),
-      ])
+      expect(code).toBe(1)
+      expect(stderr).toEqual(expect.stringContaining(`port ${cluster.basePort} (shop) is in use`))
     } finally {
       intruder.close()
       await close(false)
@@ -125,7 +123,8 @@ describe('up', () => {
     const { cluster, close } = await prepareCluster({ entry, env: { FAKE_SHOP: 'no' } })
     try {
       const { code, stderr } = await cluster.run('up', '1')
-      expect([code, stderr]).toEqual([0, expect.stringContaining(`no node responds at ${cluster.shop}`)])
+      expect(code).toBe(0)
+      expect(stderr).toEqual(expect.stringContaining(`no node responds at ${cluster.shop}`))
     } finally {
       await close(false)
     }
@@ -211,19 +210,15 @@ describe('one node', () => {
   test('is not wiped without confirmation if at most one replica of the orders would remain', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
       const unconfirmed = await cluster.run('wipe', 'n2')
-      expect([unconfirmed.code, unconfirmed.stderr]).toEqual([
-        3,
-        expect.stringMatching(/on one disk; pass --yes/),
-      ])
+      expect(unconfirmed.code).toBe(3)
+      expect(unconfirmed.stderr).toEqual(expect.stringMatching(/on one disk; pass --yes/))
       expect(states(await cluster.status())).toEqual(['ready', 'ready'])
       await cluster.command('wipe', 'n2', '--yes')
       await cluster.command('start', 'n2')
       await cluster.command('kill', 'n2')
       const last = await cluster.run('wipe', 'n1')
-      expect([last.code, last.stderr]).toEqual([
-        3,
-        expect.stringContaining('orders and accounts may be lost'),
-      ])
+      expect(last.code).toBe(3)
+      expect(last.stderr).toEqual(expect.stringContaining('orders and accounts may be lost'))
       expect(states(await cluster.command('wipe', 'n1', '--yes'))).toEqual(['dead', 'dead'])
     })
   })
@@ -234,7 +229,8 @@ describe('one node', () => {
       expect((await cluster.command('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
       expect(existsSync(join(cluster.directory, 'n2'))).toBe(false)
       const unconfirmed = await cluster.run('remove', 'n3')
-      expect([unconfirmed.code, unconfirmed.stderr]).toEqual([3, expect.stringContaining('on one disk')])
+      expect(unconfirmed.code).toBe(3)
+      expect(unconfirmed.stderr).toEqual(expect.stringContaining('on one disk'))
       await cluster.command('remove', 'n3', '--yes')
       expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n4'])
       await cluster.command('kill', 'n4')
@@ -249,7 +245,8 @@ describe('one node', () => {
       try {
         writeFileSync(join(cluster.directory, 'n1.pid'), `${bystander.pid}\n`)
         expect(states(await cluster.command('kill', 'n1'))).toEqual(['dead'])
-        expect([bystander.exitCode, bystander.signalCode]).toEqual([null, null])
+        expect(bystander.exitCode).toBeNull()
+        expect(bystander.signalCode).toBeNull()
         expect(states(await cluster.command('start', 'n1'))).toEqual(['ready'])
       } finally {
         bystander.kill('SIGKILL')

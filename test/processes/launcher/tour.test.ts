@@ -13,6 +13,7 @@ test('the tour works as written', needs(program('curl')), async () => {
     const seen = paste(cluster, tour)
     expect(problemsIn(seen)).toEqual([])
     const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
-    expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
+    expect(orders.length).toBe(2)
+    expect(new Set(orders.map(([, id]) => id)).size).toBe(1)
   })
 })

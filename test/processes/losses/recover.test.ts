@@ -32,14 +32,16 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
     })
     const data = join(cluster.directory, 'n3')
     const running = await souk('recover', '--data', data)
-    expect([running.code, running.stderr]).toEqual([1, expect.stringContaining('another node is running')])
+    expect(running.code).toBe(1)
+    expect(running.stderr).toEqual(expect.stringContaining('another node is running'))
 
     for (const node of ['n3', 'n1', 'n2']) await cluster.crash(node)
     const unconfirmed = await souk('recover', '--data', data)
     expect(unconfirmed.code).toBe(3)
     const confirmation = /--confirm ([0-9a-f]{8})$/m.exec(unconfirmed.stderr)?.[1] as string
     const done = await souk('recover', '--data', data, '--confirm', confirmation)
-    expect([done.code, done.stdout]).toEqual([0, expect.stringContaining('recovered as cluster')])
+    expect(done.code).toBe(0)
+    expect(done.stdout).toEqual(expect.stringContaining('recovered as cluster'))
 
     await cluster.restart('n3')
     await until('n3 is primary alone', async () => {
@@ -64,11 +66,10 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
 
     // The lost nodes return with a majority of the old cluster, which must not cause split brain.
     const old = await Promise.all(['n1', 'n2'].map((node) => cluster.run('start', node)))
-    for (const { code, stderr } of old)
-      expect([code, stderr]).toEqual([
-        1,
-        expect.stringContaining('has taken over, by a restore or a recovery'),
-      ])
+    for (const { code, stderr } of old) {
+      expect(code).toBe(1)
+      expect(stderr).toEqual(expect.stringContaining('has taken over, by a restore or a recovery'))
+    }
     expect((await cluster.run('start', 'n1')).stderr).toContain(
       'Keep this directory until you have compared it',
     )

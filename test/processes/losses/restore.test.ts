@@ -106,15 +106,14 @@ test('with all disks lost under load, a restore has backed-up orders once, carts
     for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
     expect(await souk('backup', 'verify', directory)).toMatchObject({ code: 0, stderr: '' })
     const restored = await souk('restore', file, '--data', join(cluster.directory, 'n1'), '--take-over')
-    expect([restored.code, restored.stderr]).toEqual([0, ''])
+    expect(restored.code).toBe(0)
+    expect(restored.stderr).toBe('')
     await cluster.command('up')
 
     const orders = await exportedOrders(cluster, api)
     const ids = orders.map(({ id }) => id)
-    expect([new Set(ids).size, new Set(orders.map(({ number }) => number)).size]).toEqual([
-      ids.length,
-      ids.length,
-    ])
+    expect(new Set(ids).size).toEqual(ids.length)
+    expect(new Set(orders.map(({ number }) => number)).size).toEqual(ids.length)
     expect(
       known.filter(({ id, number }) => !orders.some((one) => one.id === id && one.number === number)),
     ).toEqual([])

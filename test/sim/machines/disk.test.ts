@@ -67,5 +67,6 @@ test('a transaction rolls back when the disk is full at commit', () => {
   disk.fill(['shop'])
   const { shop } = disk.stores
   expect(() => shop.transaction((tables) => tables.currency.set({ code: 'EUR', digits: 2 }))).toThrow('full')
-  expect([shop.currency.code(), shop.clusterId()]).toEqual([null, clusterId])
+  expect(shop.currency.code()).toBeNull()
+  expect(shop.clusterId()).toEqual(clusterId)
 })

@@ -30,12 +30,13 @@ test('a secret is returned once, and again only for the same idempotency key, at
   const [one, other] = apps as [TestNode, TestNode]
   const again = { headers: { ...asAdmin, 'idempotency-key': 'mailer-1' } }
   const made = await put(one, 'mailer', { role: 'orders' }, again)
-  expect([made.status, made.json]).toEqual([
-    201,
+  expect(made.status).toBe(201)
+  expect(made.json).toEqual(
     expect.objectContaining({ name: 'mailer', role: 'orders', by: 'admin', ends: null, lastUsedOn: null }),
-  ])
+  )
   const repeated = await put(other, 'mailer', { role: 'orders' }, again)
-  expect([repeated.status, repeated.json['key']]).toEqual([200, made.json['key']])
+  expect(repeated.status).toBe(200)
+  expect(repeated.json['key']).toEqual(made.json['key'])
   // Another request for the same name neither reveals nor replaces the secret.
   const set = await put(other, 'mailer', { role: 'reader' })
   expect(set.status).toBe(200)
@@ -145,10 +146,8 @@ test('staff log in with their key, see what their role allows, and are told when
   expect(found.status).toBe(200)
   expect(found.text).not.toContain('Orders')
   const refused = await clerk.get('/admin/orders')
-  expect([refused.status, refused.text]).toEqual([
-    403,
-    expect.stringContaining('Your role doesn’t allow this.'),
-  ])
+  expect(refused.status).toBe(403)
+  expect(refused.text).toEqual(expect.stringContaining('Your role doesn’t allow this.'))
   await fetchFrom(app, `${keys}/Zo%C3%AB`, { method: 'DELETE', headers: asAdmin })
   const gone = await clerk.get('/admin/products')
   expect(gone.headers.get('location')).toBe('/admin/login?next=%2Fadmin%2Fproducts&over=true')
@@ -159,7 +158,8 @@ test('staff log in with their key, see what their role allows, and are told when
     name: 'Ada',
     next: '/admin/products',
   })
-  expect([wrong.status, wrong.text]).toEqual([401, expect.stringContaining('value="Ada"')])
+  expect(wrong.status).toBe(401)
+  expect(wrong.text).toEqual(expect.stringContaining('value="Ada"'))
   expect(wrong.text).not.toContain('souk_wrong')
 })
 
@@ -172,7 +172,8 @@ test('the API keys page creates a key exactly once, and revokes it', async () =>
   expect(findSecret(made)).toMatch(/^souk_[\w-]{43}$/)
   expect(findSecret(await clerk.post('/admin/keys', form))).toBe(findSecret(made))
   const taken = await clerk.post('/admin/keys', { ...form, key: 'form-2' })
-  expect([taken.status, taken.text]).toEqual([409, expect.stringContaining('Till has a key already.')])
+  expect(taken.status).toBe(409)
+  expect(taken.text).toEqual(expect.stringContaining('Till has a key already.'))
   // The outcome may be unknown, so the form keeps its idempotency key.
   expect(taken.text).toContain('value="form-2"')
   expect((await clerk.post('/admin/keys/till', { role: 'reader', ends: '2999-12-31' })).status).toBe(303)

@@ -70,7 +70,8 @@ test('its form has only what it can change, and keeps the rest', async () => {
       await fetchFrom(app, '/admin/shop', { headers: clerk.headers(), type, body: await encoded.text() })
     ).status
   }
-  expect([await post({ description: 'Spices' }), await post({ name: marker })]).toEqual([303, 403])
+  expect(await post({ description: 'Spices' })).toBe(303)
+  expect(await post({ name: marker })).toBe(403)
   const texts = '/admin/texts?group=pay'
   expect((await clerk.get(texts)).text).not.toContain('name="texts.')
   const { revision } = app.node.settings.read(brandSetting)

@@ -59,8 +59,6 @@ test('a password change sets a new cookie and returns the token only to bearer c
   expect(byCookie.status).toBe(200)
   expect('token' in byCookie.json).toBe(false)
   const fresh = { headers: { cookie: readCookie(byCookie) } }
-  expect([
-    (await fetchFrom(app, '/api/session', fresh)).status,
-    (await fetchFrom(app, '/api/session', { token })).status,
-  ]).toEqual([200, 401])
+  expect((await fetchFrom(app, '/api/session', fresh)).status).toBe(200)
+  expect((await fetchFrom(app, '/api/session', { token })).status).toBe(401)
 })

@@ -44,7 +44,8 @@ function createReader(body: ReadableStream<Uint8Array>): Reader {
 
 async function open({ app, url }: TestNode, path: string, headers = {}): Promise<Reader> {
   const response = await app.fetch(new Request(`${url}${path}`, { headers }))
-  expect([response.status, response.headers.get('content-type')]).toEqual([200, 'text/event-stream'])
+  expect(response.status).toBe(200)
+  expect(response.headers.get('content-type')).toBe('text/event-stream')
   expect(response.headers.get('souk-node')).toBe('n1')
   return createReader(response.body as ReadableStream<Uint8Array>)
 }
@@ -65,7 +66,9 @@ describe('streams', () => {
       good = false
       await vi.advanceTimersByTimeAsync(sessionCheckMs)
       expect(await reader.next()).toBe('the end')
-      expect([ended.mock.calls.length, streams.size, vi.getTimerCount()]).toEqual([1, 0, 0])
+      expect(ended.mock.calls.length).toBe(1)
+      expect(streams.size).toBe(0)
+      expect(vi.getTimerCount()).toBe(0)
     } finally {
       vi.useRealTimers()
     }
@@ -213,7 +216,8 @@ describe('events', () => {
     const streams = []
     for (let count = 0; count < 16; count += 1) streams.push(await open(app, '/api/events', headers))
     const refused = await fetchFrom(app, '/api/events', { headers })
-    expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '60'])
+    expect(refused.status).toBe(429)
+    expect(refused.headers.get('retry-after')).toBe('60')
     for (const stream of streams) await stream.cancel()
     const free = await open(app, '/api/events', headers)
     await free.cancel()

@@ -35,11 +35,9 @@ async function atEachNode(path: string, options: TestRequest = {}): Promise<Test
   for (const app of shop.apps) {
     const response = await fetchFrom(app, path, { token, ...options })
     const { headers } = response
-    expect([path, headers.get('souk-node'), headers.get('souk-home')]).toEqual([
-      path,
-      app.node.self.node,
-      'n2 http://n2.test',
-    ])
+    expect(path).toEqual(path)
+    expect(headers.get('souk-node')).toEqual(app.node.self.node)
+    expect(headers.get('souk-home')).toBe('n2 http://n2.test')
     responses.push(response)
   }
   return responses
@@ -87,7 +85,9 @@ describe('every node', () => {
       for (const app of shop.apps) {
         const admin = await fetchFrom(app, path, { method, headers: asAdmin })
         const nobody = await fetchFrom(app, path, { method })
-        expect([admin.status, nobody.status, nobody.headers.get('souk-home')]).toEqual([403, 401, null])
+        expect(admin.status).toBe(403)
+        expect(nobody.status).toBe(401)
+        expect(nobody.headers.get('souk-home')).toBeNull()
       }
     },
   )
@@ -103,13 +103,12 @@ describe('every node', () => {
     const headers = { ...browser, cookie: `souk_session=${token}` }
     for (const app of shop.apps) {
       const added = await fetchFrom(app, '/cart/items', { body: 'sku=LAMP&quantity=1&key=k', type, headers })
-      expect([added.status, added.headers.get('location'), added.headers.get('souk-home')]).toEqual([
-        303,
-        '/cart',
-        'n2 http://n2.test',
-      ])
+      expect(added.status).toBe(303)
+      expect(added.headers.get('location')).toBe('/cart')
+      expect(added.headers.get('souk-home')).toBe('n2 http://n2.test')
       const cart = await fetchFrom(app, '/cart', { headers })
-      expect([cart.status, cart.headers.get('souk-home')]).toEqual([200, 'n2 http://n2.test'])
+      expect(cart.status).toBe(200)
+      expect(cart.headers.get('souk-home')).toBe('n2 http://n2.test')
       expect(cart.text).toContain('Brass Lamp')
     }
   })

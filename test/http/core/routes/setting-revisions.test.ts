@@ -51,11 +51,10 @@ test.each(resources)('%s requires its revision in If-Match or in the body', asyn
     [`${current}`],
     ['""', current],
   ]
-  for (const request of refused)
-    expect([request, (await put(...request)).json['type']]).toEqual([
-      request,
-      '/problems/precondition-failed',
-    ])
+  for (const request of refused) {
+    expect(request).toEqual(request)
+    expect((await put(...request)).json['type']).toBe('/problems/precondition-failed')
+  }
   expect((await put(null)).json).toMatchObject({ status: 400, errors: [{ path: 'revision' }] })
   expect((await read()).json).toEqual(stored)
 

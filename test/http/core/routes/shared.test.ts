@@ -47,7 +47,9 @@ const paths = [
 async function put(app: TestNode, path: string, json: object): Promise<void> {
   const headers = { ...asAdmin, ...(path.includes('/') ? {} : { 'if-match': '*' }) }
   const response = await fetchFrom(app, `/api/admin/${path}`, { method: 'PUT', headers, json })
-  expect([path, response.status, response.text]).toEqual([path, expect.toBeOneOf([200, 201]), response.text])
+  expect(path).toEqual(path)
+  expect(response.status).toEqual(expect.toBeOneOf([200, 201]))
+  expect(response.text).toEqual(response.text)
 }
 
 const priced = (sku: string, amount: number) => [{ sku, price: { amount, currency: 'USD' } }]
@@ -100,7 +102,9 @@ test('after any changes, each cached response equals one that is rendered anew',
         await fetch(`http://127.0.0.1:${port}${path}`),
         await fetchFrom(fresh, path),
       ]
-      expect([path, cached.status, await cached.text()]).toEqual([path, rendered.status, rendered.text])
+      expect(path).toEqual(path)
+      expect(cached.status).toEqual(rendered.status)
+      expect(await cached.text()).toEqual(rendered.text)
     }
     await fresh.app.close()
   }
@@ -124,7 +128,8 @@ test('a change renders only the pages that show it, and the others keep their ET
       const before = await readMetric(app, 'misses_total')
       const response = await fetchFrom(app, path, { headers: { 'if-none-match': etags.get(path) ?? '"0"' } })
       const isRendered = (await readMetric(app, 'misses_total')) > before
-      expect([path, response.status]).toEqual([path, isRendered ? 200 : 304])
+      expect(path).toEqual(path)
+      expect(response.status).toEqual(isRendered ? 200 : 304)
       etags.set(path, response.headers.get('etag') ?? '')
       if (isRendered) rendered.push(path)
     }
@@ -156,7 +161,9 @@ test('a shopper with an account gets the same pages as everybody, and the name i
     const headers = { cookie, 'hx-request': 'true', 'accept-language': 'de' }
     const own = await fetchFrom(app, `http://other.example${path}`, { headers })
     const anybodys = await fetchFrom(createTestNode(app.host), path)
-    expect([own.status, [...own.headers], own.text]).toEqual([200, [...anybodys.headers], anybodys.text])
+    expect(own.status).toBe(200)
+    expect([...own.headers]).toEqual([...anybodys.headers])
+    expect(own.text).toEqual(anybodys.text)
   }
   // After a logout on another device, the next private page removes the name.
   await fetchFrom(app, '/account/logout', {
@@ -211,7 +218,8 @@ test('a response for a long host is not cached, as its reads would keep the full
     app,
     `http://${'a'.repeat(15_000)}/api/suggestions?q=a-text-of-some-length`,
   )
-  expect([response.status, await readMetric(app, 'size_bytes')]).toEqual([200, 0])
+  expect(response.status).toBe(200)
+  expect(await readMetric(app, 'size_bytes')).toBe(0)
 })
 
 test('a private page whose profile fails to load leaves the name in the cookie', async () => {
@@ -219,7 +227,8 @@ test('a private page whose profile fails to load leaves the name in the cookie',
   const shopper = new Shopper(app)
   await shopper.post('/register', { name: 'Ada', email: 'ada@example.org', password: 'correct horse' })
   vi.spyOn(app.node.users, 'describe').mockRejectedValue(noPrimary('there is an election'))
-  expect([(await shopper.open('/cart')).status, shopper.cookie('souk_account')]).toEqual([200, 'Ada'])
+  expect((await shopper.open('/cart')).status).toBe(200)
+  expect(shopper.cookie('souk_account')).toBe('Ada')
 })
 
 test('rendering the list of collections is charged to the client', async () => {

@@ -37,7 +37,8 @@ function flood(streams: StreamRegistry, kind: StreamKind): number {
 
 test('each kind of client has its own limit', () => {
   const streams = new StreamRegistry(limits)
-  expect([flood(streams, 'visitor'), flood(streams, 'guest')]).toEqual([streamsMax.visitor, streamsMax.guest])
+  expect(flood(streams, 'visitor')).toEqual(streamsMax.visitor)
+  expect(flood(streams, 'guest')).toEqual(streamsMax.guest)
   open(streams, 'account', 'another')
   open(streams, 'administrator', 'another')
   expect(streams.size).toBe(streamsMax.visitor + streamsMax.guest + 2)

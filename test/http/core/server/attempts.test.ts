@@ -40,7 +40,8 @@ describe('passwords', () => {
     for (let count = 0; count < loginFailuresMax; count += 1)
       expect(await logOn(attackerIp(1), 'wrong')).toBe(401)
     // The correct password is throttled too, or the response would reveal it.
-    expect([await logOn(attackerIp(1)), await logOn(attackerIp(2))]).toEqual([429, 200])
+    expect(await logOn(attackerIp(1))).toBe(429)
+    expect(await logOn(attackerIp(2))).toBe(200)
   })
 
   test('in a distributed attack, each IP address gets a few attempts, and the owner can log in', async () => {
@@ -50,7 +51,8 @@ describe('passwords', () => {
     const another = '198.51.100.1'
     for (let count = 0; count < attackedAccountLoginFailuresMax; count += 1)
       expect(await logOn(another, 'wrong')).toBe(401)
-    expect([await logOn(another, 'wrong'), await logOn('198.51.100.2')]).toEqual([429, 200])
+    expect(await logOn(another, 'wrong')).toBe(429)
+    expect(await logOn('198.51.100.2')).toBe(200)
   })
 
   test('different spellings of an e-mail count as one account', async () => {
@@ -163,7 +165,8 @@ test('window counters expire with their window, and are then evicted', () => {
   expect(() => allowances.requireBelow('a', 2)).toThrow(expect.objectContaining({ retryAfterSeconds: 1 }))
   nowMs = 1_000
   allowances.requireBelow('a', 1)
-  expect([allowances.count('a'), allowances.count('b')]).toEqual([0, 1])
+  expect(allowances.count('a')).toBe(0)
+  expect(allowances.count('b')).toBe(1)
   allowances.decrement('b')
   expect(allowances.count('b')).toBe(0)
 })

@@ -130,10 +130,8 @@ describe('behind a TLS proxy', () => {
       await listen('127.0.0.1')
       const ada = { email: 'ada@example.org', password: 'correct horse' }
       const made = await post('/api/accounts', '192.0.2.1', ada)
-      expect([made.status, made.headers.get('set-cookie')]).toEqual([
-        201,
-        expect.stringContaining('; Secure'),
-      ])
+      expect(made.status).toBe(201)
+      expect(made.headers.get('set-cookie')).toEqual(expect.stringContaining('; Secure'))
       const guess = async (count: number): Promise<number> =>
         (await post('/api/session', '192.0.2.2', { email: `${count}@example.org`, password: 'wrong' })).status
       for (let count = 0; count < computeIpLimits(1_000).loginFailures; count += 1)
@@ -146,9 +144,7 @@ describe('behind a TLS proxy', () => {
   test('the headers of an untrusted proxy are ignored', async () => {
     await listen('192.0.2.99')
     const made = await post('/api/guests', '192.0.2.1', {})
-    expect([made.status, made.headers.get('set-cookie')]).toEqual([
-      201,
-      expect.not.stringContaining('Secure'),
-    ])
+    expect(made.status).toBe(201)
+    expect(made.headers.get('set-cookie')).toEqual(expect.not.stringContaining('Secure'))
   })
 })

@@ -18,12 +18,14 @@ async function listening(): Promise<(path: string, init?: RequestInit) => Promis
 test('an allowed origin passes the preflight and can read the exposed headers, without cookies', async () => {
   const get = await listening()
   const response = await get('/api/cart/items', { method: 'OPTIONS', headers: { origin, ...preflight } })
-  expect([response.status, response.headers.get('access-control-allow-origin')]).toEqual([204, origin])
+  expect(response.status).toBe(204)
+  expect(response.headers.get('access-control-allow-origin')).toEqual(origin)
   expect(response.headers.get('access-control-allow-headers')).toContain('Authorization')
   const paths = ['/api/products', '/api/products/lamp', '/api/products/none', '/api/cart']
   for (const path of paths) {
     const { headers } = await get(path, { headers: { origin } })
-    expect([path, headers.get('access-control-allow-origin')]).toEqual([path, origin])
+    expect(path).toEqual(path)
+    expect(headers.get('access-control-allow-origin')).toEqual(origin)
     expect(headers.get('access-control-expose-headers')).toContain('Souk-Node')
     expect(headers.has('access-control-allow-credentials')).toBe(false)
   }
@@ -34,11 +36,10 @@ test('the preflight succeeds for every store endpoint', async () => {
   const { paths } = (await (await get('/openapi.json')).json()) as { paths: object }
   const forShoppers = Object.keys(paths).filter((path) => /^\/api\/(?!admin|cluster)/.test(path))
   expect(forShoppers).toContain('/api/password-resets/finish')
-  for (const path of forShoppers)
-    expect([
-      path,
-      (await get(path, { method: 'OPTIONS', headers: { origin, ...preflight } })).status,
-    ]).toEqual([path, 204])
+  for (const path of forShoppers) {
+    expect(path).toEqual(path)
+    expect((await get(path, { method: 'OPTIONS', headers: { origin, ...preflight } })).status).toBe(204)
+  }
 })
 
 test.each([

@@ -59,7 +59,9 @@ test.each(['127.0.0.1', '::1'])(
     const ofProxy = connect(proxy, connectionsMax)
     const operator = connect(own, 6)
     for (let index = 0; index < 250; index += 1) connect(`192.0.2.${index}`, 1)
-    expect([operator(), ofProxy(), limiter.size]).toEqual([6, connectionsMax - 100, connectionsMax])
+    expect(operator()).toBe(6)
+    expect(ofProxy()).toEqual(connectionsMax - 100)
+    expect(limiter.size).toEqual(connectionsMax)
   },
 )
 
@@ -67,5 +69,6 @@ test('a proxy on this machine can’t take the connections of the operator, who 
   const { connect } = createNode('127.0.0.1')
   const ofProxy = connect('127.0.0.1', connectionsMax + 100, { 'x-forwarded-for': '192.0.2.1' })
   const operator = connect('127.0.0.1', 101, {})
-  expect([ofProxy(), operator()]).toEqual([connectionsMax - 100, 100])
+  expect(ofProxy()).toEqual(connectionsMax - 100)
+  expect(operator()).toBe(100)
 })

@@ -54,7 +54,8 @@ test('the next request on an open connection is served, with Connection: close',
   expect((await send('/one')).headers.connection).toBe('keep-alive')
   const closed = close()
   const last = await send('/two')
-  expect([last.statusCode, last.headers.connection]).toEqual([200, 'close'])
+  expect(last.statusCode).toBe(200)
+  expect(last.headers.connection).toBe('close')
   await closed
   expect(connections.size).toBe(0)
 })

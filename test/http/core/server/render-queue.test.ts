@@ -117,8 +117,10 @@ describe('a crawled node', () => {
       '/login',
       '/x',
     ]
-    for (const path of [...deferred, '/cart', '/api/cart', '/checkout', '/drawings/x.svg', '/readyz'])
-      expect([path, await defers(path)]).toEqual([path, deferred.includes(path)])
+    for (const path of [...deferred, '/cart', '/api/cart', '/checkout', '/drawings/x.svg', '/readyz']) {
+      expect(path).toEqual(path)
+      expect(await defers(path)).toEqual(deferred.includes(path))
+    }
     const searches = app.app.routes.filter(
       ({ spec }) => spec.cost !== 'free' && spec.cost.budget === 'search',
     )

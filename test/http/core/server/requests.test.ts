@@ -79,7 +79,8 @@ test('a cart addition needs no route search, no signature check and no Headers o
   await add()
   const spies = [verify, vi.spyOn(TrieRouter.prototype, 'match'), vi.spyOn(Headers.prototype, 'set')]
   const { statusCode, headers } = await add()
-  expect([statusCode, headers['souk-home']]).toEqual([200, 'n1 http://n1.test'])
+  expect(statusCode).toBe(200)
+  expect(headers['souk-home']).toBe('n1 http://n1.test')
   expect(spies.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 0])
 })
 

@@ -82,7 +82,8 @@ describe('the response cache', () => {
     for (let time = 0; time < 3; time += 1) {
       const { status, headers, text } = await get(path)
       const { 'content-length': length, ...others } = headers
-      expect([status, text]).toEqual([routed.status, routed.text])
+      expect(status).toEqual(routed.status)
+      expect(text).toEqual(routed.text)
       expect(Number(length)).toBe(Buffer.byteLength(routed.text))
       expect(others).toEqual(expected)
     }

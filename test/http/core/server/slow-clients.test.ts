@@ -101,7 +101,8 @@ test('a trickling body does not count as a request in flight, and times out', as
   await open({})
   const slow = Array.from({ length: 100 }, () => send(`${head('/api/session', 60_000)}{`))
   await untilMetric('bodies_coming', slow.length)
-  expect([await metric('requests_in_flight'), await becomeGuest()]).toEqual([0, 201])
+  expect(await metric('requests_in_flight')).toBe(0)
+  expect(await becomeGuest()).toBe(201)
   for (let count = 0; count < 4; count += 1) {
     await advance(timeouts.bodyMs / 4)
     await deliver(slow, ' ')
@@ -126,7 +127,8 @@ test('an unfinished body of the maximum size does not count as a request in flig
   const request = `${chunked}${sizeBytes.toString(16)}\r\n${' '.repeat(sizeBytes)}\r\n`
   const full = send(request)
   await untilMetric('received_bytes_total', request.length)
-  expect([await metric('bodies_coming'), await metric('requests_in_flight')]).toEqual([1, 0])
+  expect(await metric('bodies_coming')).toBe(1)
+  expect(await metric('requests_in_flight')).toBe(0)
   // One more byte exceeds the limit, and is rejected immediately.
   full.socket.write('1\r\n \r\n')
   expect(await full.response).toMatch(/^HTTP\/1\.1 413 /)
@@ -171,7 +173,8 @@ test('a large body is streamed to the app, and an aborted body logs no error', a
   await untilMetric('bodies_coming', 1)
   socket.destroy()
   await untilMetric('bodies_coming', 0)
-  expect([await metric('requests_in_flight'), await becomeGuest()]).toEqual([0, 201])
+  expect(await metric('requests_in_flight')).toBe(0)
+  expect(await becomeGuest()).toBe(201)
   expect(shop.logged.filter(({ level }) => level === 'error')).toEqual([])
 })
 

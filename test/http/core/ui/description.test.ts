@@ -17,7 +17,8 @@ describe('a description on a page', () => {
     '<h2>Care</h2><blockquote>Soft</blockquote><figure><figcaption>A</figcaption></figure>',
     `${'<div>'.repeat(60)}<b>deep</b>${'</div>'.repeat(60)}`,
   ])('keeps %s', (markup) => {
-    expect([show(markup), findUnsupportedMarkup(markup)]).toEqual([markup, []])
+    expect(show(markup)).toEqual(markup)
+    expect(findUnsupportedMarkup(markup)).toEqual([])
   })
 
   test.each([
@@ -79,7 +80,8 @@ describe('a description on a page', () => {
     ['<img src="images/a.png" alt="<Sizes>">', '&lt;Sizes&gt;', ['image with an unusable URL']],
     ['<!-- <iframe > --><meta charset="utf-8">a', 'a', []],
   ])('names what it can’t show of %s', (markup, shown, names) => {
-    expect([show(markup).trim(), findUnsupportedMarkup(markup)]).toEqual([shown, names])
+    expect(show(markup).trim()).toEqual(shown)
+    expect(findUnsupportedMarkup(markup)).toEqual(names)
   })
 
   test('names markup that is shown as text because of its depth', () => {

@@ -69,7 +69,8 @@ describe('storefront', () => {
     expect(text).not.toContain('alert(1)')
     expect(text).toMatch(/name="option1" value="M"/)
     const missing = await get('/products/secret')
-    expect([missing.status, missing.headers.get('content-type')]).toEqual([404, 'text/html; charset=utf-8'])
+    expect(missing.status).toBe(404)
+    expect(missing.headers.get('content-type')).toBe('text/html; charset=utf-8')
     expect((await get('/nothing')).text).toContain('Page not found')
   })
 
@@ -88,7 +89,8 @@ describe('storefront', () => {
       '/register',
       'email=ada%40example.org&password=correct+horse&name=Ada&next=/cart&key=k',
     )
-    expect([made.status, made.headers.get('location')]).toEqual([303, '/cart'])
+    expect(made.status).toBe(303)
+    expect(made.headers.get('location')).toBe('/cart')
     const cookie = readCookie(made.headers)
     expect((await fetchFrom(app, '/cart', { headers: { ...browser, cookie } })).text).toContain('Brass Lamp')
     expect((await post('/register', 'email=ada%40example.org&password=correct+horse&key=z')).status).toBe(409)
@@ -103,7 +105,8 @@ describe('storefront', () => {
     expect(wrong.status).toBe(401)
     expect(wrong.text).toContain('value="/"')
     const on = await post('/login', 'email=ada%40example.org&password=correct+horse&next=//evil.test')
-    expect([on.status, on.headers.get('location')]).toEqual([303, '/'])
+    expect(on.status).toBe(303)
+    expect(on.headers.get('location')).toBe('/')
   })
 
   test('the account page needs a login, and offers password change, global logout and erasure', async () => {
@@ -118,12 +121,11 @@ describe('storefront', () => {
       /ada@example.org[\s\S]*Change password[\s\S]*Log out everywhere[\s\S]*Delete my account/,
     )
     const wrong = await post('/account/password', 'current=nope&password=battery+staple', cookie)
-    expect([wrong.status, wrong.text]).toEqual([
-      403,
-      expect.stringContaining('current password is incorrect'),
-    ])
+    expect(wrong.status).toBe(403)
+    expect(wrong.text).toEqual(expect.stringContaining('current password is incorrect'))
     const changed = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
-    expect([changed.status, changed.headers.get('location')]).toEqual([303, '/account?changed=password'])
+    expect(changed.status).toBe(303)
+    expect(changed.headers.get('location')).toBe('/account?changed=password')
     const again = await post('/account/password', 'current=correct+horse&password=battery+staple', cookie)
     expect(again.headers.get('location')).toBe('/login?next=/account&ended=true')
     expect((await get('/login?ended=true')).text).toContain('log in with the new one')
@@ -144,7 +146,9 @@ describe('storefront', () => {
     const { get, app } = await shop()
     for (const name of ['shop.css', 'admin.css', 'shop.js', 'worker.js', 'cluster.js', 'souk.svg']) {
       const { status, headers } = await get(`/assets/${name}`)
-      expect([name, status, headers.get('cache-control')]).toEqual([name, 200, 'public, max-age=86400'])
+      expect(name).toEqual(name)
+      expect(status).toBe(200)
+      expect(headers.get('cache-control')).toBe('public, max-age=86400')
       const seen = { 'if-none-match': headers.get('etag') ?? '' }
       expect((await fetchFrom(app, `/assets/${name}`, { headers: seen })).status).toBe(304)
     }
@@ -229,5 +233,6 @@ test.each([
 ])('%s %s redirects permanently to %s', async (method, path, target) => {
   const { app } = await shop()
   const { status, headers } = await fetchFrom(app, path, { method })
-  expect([status, headers.get('location')]).toEqual([308, target])
+  expect(status).toBe(308)
+  expect(headers.get('location')).toEqual(target)
 })

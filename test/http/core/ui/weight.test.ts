@@ -71,8 +71,10 @@ async function expectFirstVisit(pagePath: string, sizeBytesMax: number): Promise
   const total = Object.values(sizes).reduce((sum, size) => sum + size)
   expect(total).toBeLessThan(sizeBytesMax)
   expect(sizes).toEqual(sizes)
-  for (const [path, { headers }] of got)
-    expect([path, headers['cache-control']]).toEqual([path, 'public, max-age=31536000, immutable'])
+  for (const [path, { headers }] of got) {
+    expect(path).toEqual(path)
+    expect(headers['cache-control']).toBe('public, max-age=31536000, immutable')
+  }
   return text
 }
 

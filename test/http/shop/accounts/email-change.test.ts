@@ -30,7 +30,8 @@ test('the API needs the password and a free address, and then only the new addre
 
   const { json } = await change(app, token, 'Ada@Example.com')
   expect(json['user']).toMatchObject({ email: 'ada@example.com' })
-  expect([await logIn(app, 'ada@example.org'), await logIn(app, 'ada@example.com')]).toEqual([401, 200])
+  expect(await logIn(app, 'ada@example.org')).toBe(401)
+  expect(await logIn(app, 'ada@example.com')).toBe(200)
   expect((await change(app, String(json['token']), 'ada@example.com')).status).toBe(200)
   expect(await listTold(app)).toEqual(['ada@example.org'])
   const exported = await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })

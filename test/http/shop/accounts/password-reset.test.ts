@@ -54,7 +54,8 @@ test('a shopper requests a reset, completes it by link without JavaScript, and i
   await shopper.open('/forgot')
   expect((await shopper.send('/forgot', { email: 'ada' })).status).toBe(400)
   const sent = await shopper.send('/forgot', { email: ' ADA@example.org ' })
-  expect([sent.status, sent.text]).toEqual([200, expect.stringContaining('Request received')])
+  expect(sent.status).toBe(200)
+  expect(sent.text).toEqual(expect.stringContaining('Request received'))
   const [event] = await resetEvents(app)
   expect(event).toMatchObject({
     type: 'account.password-forgotten',
@@ -64,13 +65,12 @@ test('a shopper requests a reset, completes it by link without JavaScript, and i
   expect((await shopper.open(pathname + search)).text).toContain(account.email)
   expect((await shopper.send('/new-password', { password: 'short' })).status).toBe(400)
   await shopper.send('/new-password', { password: 'battery staple' })
-  expect([shopper.path, shopper.text]).toEqual([
-    '/account?changed=password',
-    expect.stringContaining('Your password has been changed.'),
-  ])
+  expect(shopper.path).toBe('/account?changed=password')
+  expect(shopper.text).toEqual(expect.stringContaining('Your password has been changed.'))
   expect((await shopper.open('/cart')).text).toContain('Brass Lamp')
   expect((await atHome.open('/account')).text).toContain('action="/login"')
-  expect([await logIn(app, account.password), await logIn(app, 'battery staple')]).toEqual([401, 200])
+  expect(await logIn(app, account.password)).toBe(401)
+  expect(await logIn(app, 'battery staple')).toBe(200)
   expect((await shopper.open(pathname + search)).status).toBe(410)
   expect((await resetEvents(app))[0]?.['data']).not.toHaveProperty('reset')
   expect(JSON.stringify(logged)).not.toContain(getToken(getLink(event)))
@@ -144,6 +144,7 @@ test('reset requests are rate limited per account and per IP address', async () 
   const typed = new URLSearchParams({ ...shopper.form('/forgot'), email: account.email }).toString()
   const type = 'application/x-www-form-urlencoded'
   const refused = await fetchFrom(app, '/forgot', { body: typed, type, from: '203.0.113.7' })
-  expect([refused.status, refused.text]).toEqual([429, expect.stringContaining('Too many attempts.')])
+  expect(refused.status).toBe(429)
+  expect(refused.text).toEqual(expect.stringContaining('Too many attempts.'))
   expect(await requestReset(app, account.email, '203.0.113.8')).toBe(204)
 })

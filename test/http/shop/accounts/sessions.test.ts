@@ -77,16 +77,15 @@ describe('sessions', () => {
     const again = { email, password: 'battery staple' }
     const second = String((await fetchFrom(n1, '/api/session', { json: again })).json['token'])
     const off = await fetchFrom(n1, '/api/session?everywhere=true', { method: 'DELETE', token: second })
-    expect([off.status, await statuses(fresh, second)]).toEqual([204, [401, 401]])
+    expect(off.status).toBe(204)
+    expect(await statuses(fresh, second)).toEqual([401, 401])
     const last = String((await fetchFrom(n1, '/api/session', { json: again })).json['token'])
     const erase = async (given: string) =>
       await fetchFrom(n1, '/api/account', { method: 'DELETE', token: last, json: { password: given } })
     expect((await erase('wrong')).status).toBe(403)
     const erased = await erase('battery staple')
-    expect([erased.status, erased.headers.get('set-cookie')]).toEqual([
-      204,
-      expect.stringMatching(/Max-Age=0/),
-    ])
+    expect(erased.status).toBe(204)
+    expect(erased.headers.get('set-cookie')).toEqual(expect.stringMatching(/Max-Age=0/))
     expect(await statuses(last)).toEqual([401])
     expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(401)
   })
@@ -201,6 +200,7 @@ describe('sessions', () => {
       type: 'application/x-www-form-urlencoded',
       headers: { cookie },
     })
-    expect([form.status, form.headers.get('accept')]).toEqual([415, 'application/json'])
+    expect(form.status).toBe(415)
+    expect(form.headers.get('accept')).toBe('application/json')
   })
 })

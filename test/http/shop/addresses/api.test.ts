@@ -17,14 +17,16 @@ test('a guest who registers keeps the order, saves its address, and picks it nex
   await shopper.open('/register?next=/orders')
   expect(shopper.form('/register')).toMatchObject({ name: ada.name, email: ada.email })
   await shopper.send('/register', { password: account.password })
-  expect([shopper.path, shopper.text]).toEqual(['/orders', expect.stringContaining('S-000001')])
+  expect(shopper.path).toBe('/orders')
+  expect(shopper.text).toEqual(expect.stringContaining('S-000001'))
   const [order] = app.host.stores.shop.orders.page({ limit: 1 }).items
   await shopper.open(`/orders/${order?.id}`)
   const link = /\/account\/addresses\/new\?order=\w+/.exec(shopper.text)?.[0] ?? ''
   await shopper.open(link)
   const [, form = ''] = /action="(\/account\/addresses\/[\w-]+)"/.exec(shopper.text) ?? []
   await shopper.send(form)
-  expect([shopper.path, shopper.text]).toEqual(['/account', expect.stringContaining('12 St James’s Square')])
+  expect(shopper.path).toBe('/account')
+  expect(shopper.text).toEqual(expect.stringContaining('12 St James’s Square'))
   expect((await shopper.open(`/orders/${order?.id}`)).text).not.toContain('/account/addresses/new')
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
   await shopper.open('/checkout')
@@ -39,13 +41,15 @@ test('an address can be saved at checkout, edited and deleted', async () => {
   await shopper.open('/register?next=/checkout')
   await shopper.send('/register', account)
   // The page must not be cached for the browser's next user.
-  expect([shopper.path, shopper.page?.headers.get('cache-control')]).toEqual(['/checkout', 'no-store'])
+  expect(shopper.path).toBe('/checkout')
+  expect(shopper.page?.headers.get('cache-control')).toBe('no-store')
   await shopper.send('/checkout', { ...ada, save: 'true' })
   await shopper.open('/account')
   const [, path = ''] = /href="(\/account\/addresses\/(?!new)[\w-]+)"/.exec(shopper.text) ?? []
   await shopper.open(path)
   const refused = await shopper.send(path, { city: '' })
-  expect([refused.status, refused.text]).toEqual([422, expect.stringContaining('Enter a city.')])
+  expect(refused.status).toBe(422)
+  expect(refused.text).toEqual(expect.stringContaining('Enter a city.'))
   await shopper.send(path, { city: 'Boston' })
   expect(shopper.text).toContain('Boston, NY 10001')
   await shopper.send(`${path}/delete`)
@@ -62,14 +66,15 @@ test('the address API is for accounts only and stores up to 20 addresses by id',
     await fetchFrom(app, `/api/account/addresses/${id}`, { method: 'PUT', token: by, json: address })
   expect((await put('home')).json).toEqual({ ...address, id: 'home' })
   for (let count = 1; count < 20; count += 1) expect((await put(`a${count}`)).status).toBe(200)
-  expect([(await put('home')).status, (await put('more')).status, (await put('no id!')).status]).toEqual([
-    200, 409, 404,
-  ])
+  expect((await put('home')).status).toBe(200)
+  expect((await put('more')).status).toBe(409)
+  expect((await put('no id!')).status).toBe(404)
   const list = async (by: string) =>
     (await fetchFrom(app, '/api/account/addresses', { token: by })).json['items']
   expect(await list(token)).toHaveLength(20)
   expect((await fetchFrom(app, '/api/account/addresses/home', { method: 'DELETE', token })).status).toBe(204)
   expect(await list(token)).toHaveLength(19)
   const otherGuest = await guest(app)
-  expect([(await put('home', otherGuest.token)).status, await list(otherGuest.token)]).toEqual([404, []])
+  expect((await put('home', otherGuest.token)).status).toBe(404)
+  expect(await list(otherGuest.token)).toEqual([])
 })

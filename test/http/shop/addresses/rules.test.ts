@@ -44,15 +44,19 @@ describe('every country', () => {
       const typed = fillForm(country)
       const form = await renderForm(german, typed)
       const { address, errors } = validateAddress(german, typed)
-      expect([country, errors]).toEqual([country, {}])
+      expect(country).toEqual(country)
+      expect(errors).toEqual({})
       expect(addressSchema.safeParse(address).error).toBeUndefined()
       const label = addressLines(english, address).join('\n')
       expect(label).not.toMatch(/%|^[,/-]|[,/-]$| {2}/m)
       for (const name of ['name', 'address', 'city', 'region', 'postalCode'] as const) {
         const control = new RegExp(`<[^<]* name="${name}"[^>]*>`).exec(form)?.[0]
         const missing = Object.keys(validateAddress(german, { ...typed, [name]: ' ' }).errors)
-        expect([country, name, name in address]).toEqual([country, name, control !== undefined])
-        expect([country, missing]).toEqual([country, control?.includes('required') === true ? [name] : []])
+        expect(country).toEqual(country)
+        expect(name).toEqual(name)
+        expect(name in address).toEqual(control !== undefined)
+        expect(country).toEqual(country)
+        expect(missing).toEqual(control?.includes('required') === true ? [name] : [])
         expect(label).toContain(name === 'region' ? '' : (address[name] ?? ''))
       }
     }
@@ -63,9 +67,11 @@ describe('every country', () => {
       for (const example of getAddressRules(country).postalCode?.examples ?? []) {
         const spellings = [example, ` ${example.toLowerCase()} `, example.replace(/[ -]/g, '')]
         const [first, ...others] = spellings.map((typed) => normalizePostalCode(country, typed))
-        expect([country, first?.replace(/[ -]/g, '')]).toEqual([country, spellings[2]])
+        expect(country).toEqual(country)
+        expect(first?.replace(/[ -]/g, '')).toEqual(spellings[2])
         expect(others).toEqual([first, first])
-        expect([country, normalizePostalCode(country, 'banana!')]).toEqual([country, null])
+        expect(country).toEqual(country)
+        expect(normalizePostalCode(country, 'banana!')).toBeNull()
       }
   })
 

@@ -46,21 +46,24 @@ test.each([
   const { app, order } = await setUp()
   const { status, json } = await order({ ...ada, region, postalCode })
   const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${String(json['id'])}`)
-  expect([status, text.includes('ZIP code is unusual')]).toEqual([201, isWarned])
+  expect(status).toBe(201)
+  expect(text.includes('ZIP code is unusual')).toEqual(isWarned)
 })
 
 describe('the API', () => {
   test('refuses an invalid address at its fields, and stores a valid one normalized', async () => {
     const { order, orders } = await setUp()
     const refused = await order({ ...ada, region: undefined, postalCode: 'banana' })
-    expect([refused.status, listPaths(refused)]).toEqual([400, ['contact.region', 'contact.postalCode']])
+    expect(refused.status).toBe(400)
+    expect(listPaths(refused)).toEqual(['contact.region', 'contact.postalCode'])
     expect(listPaths(await order({ ...ada, country: 'UK' }))).toEqual(['contact.country'])
     expect(listPaths(await order({ address: '1 Lane', country: 'AE' }))).toEqual(['contact.region'])
     expect(orders()).toEqual([])
     const contact = { ...ada, region: 'new york', phone: '\u202a+1 555 0100\u202c' }
     const [placed, again] = [await order(contact), await order(contact)]
     expect(placed.json['contact']).toEqual({ ...ada, phone: '+1 555 0100' })
-    expect([again.status, again.json['id']]).toEqual([201, placed.json['id']])
+    expect(again.status).toBe(201)
+    expect(again.json['id']).toEqual(placed.json['id'])
   })
 
   test('accepts a contact without a country, or with its address in free text', async () => {
@@ -101,7 +104,8 @@ describe('the API', () => {
     const taxRates = [{ ...rate, rate: '19', shipping: 'untaxed' } as const]
     await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'DE', taxRates }, 0)
     const retried = await order(contact)
-    expect([retried.status, retried.json['id']]).toEqual([201, placed.json['id']])
+    expect(retried.status).toBe(201)
+    expect(retried.json['id']).toEqual(placed.json['id'])
     expect((await order({ ...contact, name: 'Eve' })).json['type']).toBe('/problems/key-reused')
     expect(orders()).toHaveLength(1)
   })
@@ -133,7 +137,8 @@ test('the checkout asks to complete a saved address that has no state', async ()
   const shopper = await logIn()
   await shopper.open('/checkout')
   const refused = await shopper.send('/checkout')
-  expect([refused.status, refused.text]).toEqual([422, expect.stringContaining('Select a state.')])
+  expect(refused.status).toBe(422)
+  expect(refused.text).toEqual(expect.stringContaining('Select a state.'))
   await shopper.send('/checkout', { region })
   expect(orders().map(({ contact }) => contact)).toEqual([ada])
 })
@@ -144,7 +149,8 @@ test('the address book shows the fields of another country on request, and saves
   await shopper.open('/account/addresses/new')
   const [, path = ''] = /action="(\/account\/addresses\/[\w-]+)"/.exec(shopper.text) ?? []
   const updated = await shopper.send(path, { ...ada, country: 'AE', step: 'update' })
-  expect([updated.status, updated.text]).toEqual([200, expect.not.stringContaining('aria-invalid')])
+  expect(updated.status).toBe(200)
+  expect(updated.text).toEqual(expect.not.stringContaining('aria-invalid'))
   expect(shopper.form(path)).toMatchObject({ country: 'AE', name: ada.name, region: '' })
   expect(shopper.form(path)).not.toHaveProperty('postalCode')
   expect(await app.node.addresses.list(user)).toEqual([])

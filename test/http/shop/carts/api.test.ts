@@ -26,7 +26,8 @@ describe('the cart', () => {
     const { n1 } = await shop()
     const { token } = await guest(n1)
     const added = await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 2 } })
-    expect([added.status, added.headers.get('souk-cart-acks')]).toEqual([200, '1/2'])
+    expect(added.status).toBe(200)
+    expect(added.headers.get('souk-cart-acks')).toBe('1/2')
     expect(added.json).toMatchObject({
       items: [
         {
@@ -67,7 +68,8 @@ describe('the cart', () => {
     const { token } = await guest(n1)
     const body = `{"sku":"LAMP","quantity":${quantity === Infinity ? '1e400' : JSON.stringify(quantity)}}`
     const response = await fetchFrom(n1, '/api/cart/items', { token, body, type: 'application/json' })
-    expect([response.status, response.json['errors']?.[0]?.['path']]).toEqual([400, 'quantity'])
+    expect(response.status).toBe(400)
+    expect(response.json['errors']?.[0]?.['path']).toBe('quantity')
   })
 
   test('handles unknown SKUs, draft products and idempotency keys', async () => {
@@ -77,10 +79,10 @@ describe('the cart', () => {
       await fetchFrom(n1, '/api/cart/items', { token, json: { sku, quantity: 1 }, headers })
     expect((await add('NOTHING')).status).toBe(404)
     const draft = await add('SECRET')
-    expect([draft.status, draft.json['type'], draft.json['changes']]).toEqual([
-      409,
-      '/problems/not-for-sale',
-      [{ variant, sku: 'SECRET', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
+    expect(draft.status).toBe(409)
+    expect(draft.json['type']).toBe('/problems/not-for-sale')
+    expect(draft.json['changes']).toEqual([
+      { variant, sku: 'SECRET', old: { amount: 1, currency: 'USD', digits: 2 }, new: null },
     ])
     await add('LAMP', { 'idempotency-key': 'k' })
     const again = await add('LAMP', { 'idempotency-key': 'k' })
@@ -135,7 +137,8 @@ describe('orders', () => {
     ).toBe(404)
     expect((await fetchFrom(n1, `/api/orders/${id}`, { headers: asAdmin })).status).toBe(200)
     const cancelled = await fetchFrom(n1, `/api/orders/${id}/cancel`, { method: 'POST', token })
-    expect([cancelled.status, cancelled.json['status']]).toEqual([200, 'cancelled'])
+    expect(cancelled.status).toBe(200)
+    expect(cancelled.json['status']).toBe('cancelled')
     expect((await fetchFrom(n1, `/api/orders/${id}/cancel`, { method: 'POST', token })).json).toEqual(
       cancelled.json,
     )
@@ -145,11 +148,9 @@ describe('orders', () => {
   test('refusals include the details that the shopper needs', async () => {
     const { n1, order, token, hash } = await shopping()
     const changed = await order({ hash: 'x' })
-    expect([changed.status, changed.json['type'], changed.json['cart']?.['hash']]).toEqual([
-      409,
-      '/problems/cart-changed',
-      hash,
-    ])
+    expect(changed.status).toBe(409)
+    expect(changed.json['type']).toBe('/problems/cart-changed')
+    expect(changed.json['cart']?.['hash']).toEqual(hash)
     expect((await order({ hash: 'x' })).status).toBe(409)
     const lampNow = {
       title: 'Brass Lamp',
@@ -158,9 +159,9 @@ describe('orders', () => {
     }
     await fetchFrom(n1, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json: lampNow })
     const gone = await order({ hash: '*' }, 'k2')
-    expect([gone.json['type'], gone.json['changes']]).toEqual([
-      '/problems/not-for-sale',
-      [{ variant, sku: 'LAMP', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
+    expect(gone.json['type']).toBe('/problems/not-for-sale')
+    expect(gone.json['changes']).toEqual([
+      { variant, sku: 'LAMP', old: { amount: 1, currency: 'USD', digits: 2 }, new: null },
     ])
     await fetchFrom(n1, '/api/cart', { method: 'DELETE', token })
     expect((await order({ hash: '*' }, 'k3')).json['type']).toBe('/problems/empty-cart')
@@ -184,7 +185,9 @@ describe('orders', () => {
     const { cluster, n1, order, token, user } = await shopping({ nodes: 3, nodeConfig: { orderWaitMs: 100 } })
     for (const host of cluster.hosts.slice(1)) host.kill()
     const pending = await order({ hash: '*' })
-    expect([pending.status, pending.json['number'], pending.json['status']]).toEqual([202, null, 'pending'])
+    expect(pending.status).toBe(202)
+    expect(pending.json['number']).toBeNull()
+    expect(pending.json['status']).toBe('pending')
     const cart = await fetchFrom(n1, '/api/cart', { token })
     expect(cart.json['ordering']).toEqual([
       { order: pending.json['id'], items: [{ variant, sku: 'LAMP', title: 'Brass Lamp', quantity: 2 }] },

@@ -15,12 +15,14 @@ test('the first addition creates a guest; the quantity can then be typed or step
   const { shopper } = await visit()
   await shopper.open('/products/lamp')
   await shopper.send('/cart/items', { quantity: '2' })
-  expect([shopper.path, shopper.cookie('souk_items')]).toEqual(['/cart', '2'])
+  expect(shopper.path).toBe('/cart')
+  expect(shopper.cookie('souk_items')).toBe('2')
   expect(shopper.text).toContain('$259.98')
   await shopper.send('/cart/change', { quantity: '3' })
   expect(shopper.text).toContain('$389.97')
   await shopper.send('/cart/change', { step: '1' })
-  expect([shopper.form('/cart/change')['quantity'], shopper.cookie('souk_items')]).toEqual(['4', '4'])
+  expect(shopper.form('/cart/change')['quantity']).toBe('4')
+  expect(shopper.cookie('souk_items')).toBe('4')
   await shopper.send('/cart/change', { remove: 'true' })
   expect(shopper.text).toContain('Your cart is empty.')
   expect(shopper.cookie('souk_items')).toBe('0')
@@ -71,7 +73,8 @@ test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
     const { shopper } = await visit()
     await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
     const refused = await shopper.post('/cart/items', { sku: 'LAMP', quantity, key: 'b' })
-    expect([refused.status, refused.text]).toEqual([400, expect.stringContaining('a whole number up to 999')])
+    expect(refused.status).toBe(400)
+    expect(refused.text).toEqual(expect.stringContaining('a whole number up to 999'))
     expect(refused.text).not.toContain('pattern')
     expect(shopper.form('/cart/change')['quantity']).toBe('1')
   },
@@ -95,12 +98,11 @@ test('an item that is not for sale is rejected, in the full page and in the frag
   const { shopper } = await visit()
   const draft = { sku: 'SECRET', quantity: '1', key: 'a' }
   const refused = await shopper.post('/cart/items', draft)
-  expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('currently unavailable')])
+  expect(refused.status).toBe(409)
+  expect(refused.text).toEqual(expect.stringContaining('currently unavailable'))
   const part = await shopper.post('/cart/items', draft, htmxHeaders)
-  expect([part.status, part.text]).toEqual([
-    200,
-    expect.stringMatching(/^<div class="added">[^]*currently unavailable/),
-  ])
+  expect(part.status).toBe(200)
+  expect(part.text).toEqual(expect.stringMatching(/^<div class="added">[^]*currently unavailable/))
 })
 
 test('checkout is not offered until items that are no longer for sale are removed', async () => {

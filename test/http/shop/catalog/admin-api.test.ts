@@ -7,14 +7,16 @@ describe('product administration', () => {
   test('requires staff: 401 without a token, 403 for a shopper', async () => {
     const { app } = await stockedShop()
     const none = await fetchFrom(app, '/api/admin/products')
-    expect([none.status, none.headers.get('www-authenticate')]).toEqual([401, 'Bearer realm="souk"'])
+    expect(none.status).toBe(401)
+    expect(none.headers.get('www-authenticate')).toBe('Bearer realm="souk"')
     expect((await fetchFrom(app, '/api/admin/products', { token: 'wrong' })).status).toBe(401)
     expect(
       (await fetchFrom(app, '/api/admin/products', { headers: { authorization: 'Basic eA==' } })).status,
     ).toBe(401)
     const session = await fetchFrom(app, '/api/guests', { method: 'POST' })
     const shopper = await fetchFrom(app, '/api/admin/products', { token: String(session.json['token']) })
-    expect([shopper.status, shopper.json['type']]).toEqual([403, '/problems/forbidden'])
+    expect(shopper.status).toBe(403)
+    expect(shopper.json['type']).toBe('/problems/forbidden')
     const cookie = (session.headers.get('set-cookie') ?? '').split(';')[0] ?? ''
     expect((await fetchFrom(app, '/api/admin/products', { headers: { cookie } })).status).toBe(403)
   })
@@ -46,11 +48,14 @@ describe('product administration', () => {
     }
     thenBy({ op: 'merge', handle: 'lamp' as Handle, fields: { title: 'Theirs' } })
     const first = await put('Mine')
-    expect([first.status, first.json['title'], first.headers.get('etag')]).toEqual([200, 'Mine', '"4"'])
+    expect(first.status).toBe(200)
+    expect(first.json['title']).toBe('Mine')
+    expect(first.headers.get('etag')).toBe('"4"')
     expect(first.headers.get('cache-control')).toBe('no-cache')
     thenBy({ op: 'delete', handle: 'lamp' as Handle })
     const second = await put('Mine again')
-    expect([second.status, second.json['title']]).toEqual([200, 'Mine again'])
+    expect(second.status).toBe(200)
+    expect(second.json['title']).toBe('Mine again')
     catalog.productAt = () => null
     expect((await put('Mine, long ago')).status).toBe(504)
   })
@@ -76,11 +81,9 @@ describe('product administration', () => {
     expect((await put({ 'if-match': 'abc' })).status).toBe(400)
     expect((await put({ 'if-none-match': '*' })).json['type']).toBe('/problems/precondition-failed')
     const changed = await put({ 'if-match': '"9", "2"' }, { ...lamp, title: 'Old Lamp' })
-    expect([changed.status, changed.json['title'], changed.headers.get('etag')]).toEqual([
-      200,
-      'Old Lamp',
-      '"4"',
-    ])
+    expect(changed.status).toBe(200)
+    expect(changed.json['title']).toBe('Old Lamp')
+    expect(changed.headers.get('etag')).toBe('"4"')
     expect((await put({ 'if-match': '*' }, changed.json)).status).toBe(200)
     expect((await put({}, { ...lamp, handle: 'other' })).status).toBe(400)
   })

@@ -57,10 +57,8 @@ describe('POST /api/admin/products/bulk', () => {
     const { bulk, product } = await shop()
     const change = { kind: 'status', status: 'archived' }
     expect((await bulk({ filter: { minPrice: 5_201, maxPrice: 20_000 }, change })).json['matched']).toBe(1)
-    expect([(await product('lamp'))['status'], (await product('shirt'))['status']]).toEqual([
-      'archived',
-      'active',
-    ])
+    expect((await product('lamp'))['status']).toBe('archived')
+    expect((await product('shirt'))['status']).toBe('active')
     expect((await bulk({ filter: { minPrice: '1' }, change })).status).toBe(400)
   })
 
@@ -101,7 +99,8 @@ describe('POST /api/admin/products/bulk', () => {
       { field: 'variants.SHIRT-S.price', before: '4900 USD', after: '5390 USD' },
       { field: 'variants.SHIRT-M.price', before: '5200 USD', after: '5720 USD' },
     ])
-    expect([one.node.catalog.version(), await prices('shirt')]).toEqual([3, [4_900, 5_200]])
+    expect(one.node.catalog.version()).toBe(3)
+    expect(await prices('shirt')).toEqual([4_900, 5_200])
     const agreed = { ...raise, catalogVersion: preview.json['catalogVersion'] }
     expect((await bulk(agreed, '', {}, one)).json).toMatchObject({ updated: 2, rejected: [] })
     // A retry on another node, even without an idempotency key, raises no price twice.
@@ -125,7 +124,8 @@ describe('POST /api/admin/products/bulk', () => {
       updated: 1,
       rejected: [{ handle: 'lamp', reason: 'it was changed in catalog version 4' }],
     })
-    expect([await prices('lamp'), (await product('lamp'))['title']]).toEqual([[12_999], 'Newer'])
+    expect(await prices('lamp')).toEqual([12_999])
+    expect((await product('lamp'))['title']).toBe('Newer')
     const below = { handles: ['lamp'], change: { kind: 'price-add', amount: -13_000 }, catalogVersion: 9 }
     expect((await bulk(below)).json['type']).toBe('/problems/behind')
     expect((await bulk({ ...below, catalogVersion: 5 })).json['rejected']).toMatchObject([{ handle: 'lamp' }])

@@ -116,7 +116,8 @@ test('values are escaped, and keep to Google’s limits and units', async () => 
     attribute_name: 'Pack',
   })
   expect(ribbon).toMatchObject({ title: `${'🍵'.repeat(72)} – mm`, unit_pricing_measure: '25.5 cm' })
-  expect([tile?.['unit_pricing_measure'], tile?.['unit_pricing_base_measure']]).toEqual(['2 sqm', undefined])
+  expect(tile?.['unit_pricing_measure']).toBe('2 sqm')
+  expect(tile?.['unit_pricing_base_measure']).toBeUndefined()
 })
 
 test('concurrent downloads share a bounded step per tick, also over drafts and large products', async () => {

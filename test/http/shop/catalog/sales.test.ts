@@ -83,7 +83,8 @@ test('a sale ends by itself, everywhere', async () => {
     { path: 'change.priceEnding' },
   ])
   await start(86_400_000)
-  expect([await shown(), await orderTotal()]).toEqual([['78.99', '99.00'], 2 * 7_899])
+  expect(await shown()).toEqual(['78.99', '99.00'])
+  expect(await orderTotal()).toEqual(2 * 7_899)
   expect(await read('/products/lamp')).toMatch(/"priceValidUntil":"\d{4}-/)
   expect(await read('/products/lamp')).toContain('before the reduction: $99.00. Sale ends ')
   expect(await read('/feeds/google.xml')).toMatch(/effective_date>[\dT:-]{16}Z\/[\dT:-]{16}Z</)
@@ -142,7 +143,8 @@ test('an import is trusted for the products that it creates, and says so', async
     ]
   }
   expect([await load('35,40'), await shown()]).toMatchObject([[{ code: 'assumption' }], ['35.00', '40.00']])
-  expect([await load('35,40'), await shown()]).toEqual([undefined, ['35.00', '40.00']])
+  expect(await load('35,40')).toBeUndefined()
+  expect(await shown()).toEqual(['35.00', '40.00'])
   expect([await load('30,60'), await shown()]).toMatchObject([[{ code: 'prior-price' }], ['30.00', '35.00']])
 })
 
@@ -248,7 +250,9 @@ test('an import counts the variants that it makes untaxed, and a bulk action tax
     (await fetchFrom(app, `/api/admin/import${query}`, { headers: asAdmin, type: 'text/csv', body })).json[
       'variantsUntaxed'
     ]
-  expect([await load('?dryRun=true'), await load(''), await load('')]).toEqual([3, 3, undefined])
+  expect(await load('?dryRun=true')).toBe(3)
+  expect(await load('')).toBe(3)
+  expect(await load('')).toBeUndefined()
   const countUntaxed = async () =>
     (await fetchFrom(app, '/api/admin/products?untaxed=true', { headers: asAdmin })).json['total']
   expect(await countUntaxed()).toBe(2)

@@ -7,13 +7,16 @@ describe('the catalog', () => {
     const { status, json, headers } = await fetchFrom(app, '/api/products')
     expect(status).toBe(200)
     expect(json['items']?.map((product) => product['handle'])).toEqual(['lamp', 'shirt'])
-    expect([json['total'], json['next'], json['catalogVersion']]).toEqual([2, null, 3])
+    expect(json['total']).toBe(2)
+    expect(json['next']).toBeNull()
+    expect(json['catalogVersion']).toBe(3)
     expect(json['items']?.[1]).toMatchObject({
       title: 'Linen Shirt',
       tags: ['linen', 'summer'],
       status: 'active',
     })
-    expect([headers.get('souk-node'), headers.get('souk-catalog-version')]).toEqual(['n1', '3'])
+    expect(headers.get('souk-node')).toBe('n1')
+    expect(headers.get('souk-catalog-version')).toBe('3')
   })
 
   test('filters, sorts and paginates', async () => {
@@ -79,14 +82,17 @@ describe('the catalog', () => {
   test('returns a product with its ETag, and 304 if it is unchanged', async () => {
     const { app } = await stockedShop()
     const { status, headers, json } = await fetchFrom(app, '/api/products/shirt')
-    expect([status, headers.get('etag')]).toEqual([200, '"1"'])
+    expect(status).toBe(200)
+    expect(headers.get('etag')).toBe('"1"')
     expect(json).toMatchObject({
       handle: 'shirt',
       catalogVersion: 1,
       variants: [{ title: 'S' }, { title: 'M' }],
     })
     const again = await fetchFrom(app, '/api/products/shirt', { headers: { 'if-none-match': '"1"' } })
-    expect([again.status, again.text, again.headers.get('souk-node')]).toEqual([304, '', 'n1'])
+    expect(again.status).toBe(304)
+    expect(again.text).toBe('')
+    expect(again.headers.get('souk-node')).toBe('n1')
   })
 
   test('hides drafts, and is not confused by an option named status', async () => {
@@ -111,7 +117,9 @@ describe('the catalog', () => {
       ],
     })
     const head = await fetchFrom(app, '/api/products', { method: 'HEAD' })
-    expect([head.status, head.text, head.headers.get('souk-catalog-version')]).toEqual([200, '', '3'])
+    expect(head.status).toBe(200)
+    expect(head.text).toBe('')
+    expect(head.headers.get('souk-catalog-version')).toBe('3')
   })
 
   test('serves at least the requested catalog version, or fails with `behind`', async () => {
@@ -120,7 +128,8 @@ describe('the catalog', () => {
       await fetchFrom(app, '/api/products', { headers: { 'souk-catalog-version': version } })
     expect((await at('3')).status).toBe(200)
     const behind = await at('4')
-    expect([behind.status, behind.json['type']]).toEqual([503, '/problems/behind'])
+    expect(behind.status).toBe(503)
+    expect(behind.json['type']).toBe('/problems/behind')
     expect(behind.headers.get('retry-after')).toBe('1')
     for (const absurd of ['9'.repeat(14), '9'.repeat(40)])
       expect((await at(absurd)).json['type']).toBe('/problems/behind')

@@ -42,7 +42,8 @@ describe('a cart', () => {
   test('takes an id or an unambiguous SKU, and the order has both', async () => {
     const { app, admin, ids, add, order } = await visit(3)
     const ambiguous = await add({ sku: 'CLOG' })
-    expect([ambiguous.status, ambiguous.json['variants']]).toEqual([409, ids.slice(0, 2)])
+    expect(ambiguous.status).toBe(409)
+    expect(ambiguous.json['variants']).toEqual(ids.slice(0, 2))
     const statuses = [await add({}), await add({ sku: ids[0] }), await add({ variant: 'CLOG-40' })]
     expect(statuses.map(({ status }) => status)).toEqual([400, 404, 404])
     for (const variant of [ids[3], ids[1], ids[0]]) await add({ variant })
@@ -96,11 +97,9 @@ describe('a cart', () => {
   test('an item’s path takes an id, or a SKU that is unambiguous within the cart', async () => {
     const { ids, send } = await visit()
     const set = (name: string, quantity: number) => send('PUT', `/api/cart/items/${name}`, { quantity })
-    expect([
-      (await set('CLOG', 1)).status,
-      (await set('NONE', 1)).status,
-      (await set('CLOG', 0)).status,
-    ]).toEqual([409, 404, 200])
+    expect((await set('CLOG', 1)).status).toBe(409)
+    expect((await set('NONE', 1)).status).toBe(404)
+    expect((await set('CLOG', 0)).status).toBe(200)
     await set(ids[1], 1)
     expect((await set('CLOG', 3)).json['items']).toMatchObject([{ variant: ids[1], quantity: 3 }])
     await set(ids[0], 1)

@@ -98,9 +98,9 @@ test('staff find, export, correct and erase them', async () => {
   const app = await openShop()
   const id = String((await (await prepareOrder(app))(contact))['id']) as OrderId
   const search = async (q: string) => (await app.node.orders.list({ q, limit: 1 })).items.length
-  expect([await search('zahler wien ATU135'), await search('billing'), await search('object')]).toEqual([
-    1, 0, 0,
-  ])
+  expect(await search('zahler wien ATU135')).toBe(1)
+  expect(await search('billing')).toBe(0)
+  expect(await search('object')).toBe(0)
   const clerk = await AdminClient.at(app)
   expect((await clerk.get('/admin/orders/export?format=csv')).text).toContain(
     'Zahler KG,ATU13585627,Max Zahler,Ring 5,1010,Wien,,AT',

@@ -30,7 +30,8 @@ describe('the checkout', () => {
     expect(shopper.text).toContain('Ring &lt;twice&gt;')
     expect(shopper.cookie('souk_items')).toBe('0')
     await shopper.post('/checkout', form)
-    expect([shopper.path, orders().length]).toEqual([path, 1])
+    expect(shopper.path).toEqual(path)
+    expect(orders().length).toBe(1)
     expect(orders()[0]?.contact).toEqual(ada)
   })
 
@@ -72,13 +73,15 @@ describe('the checkout', () => {
     const typed = { ...shopper.form('/checkout'), ...ada }
     await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '1', key: 'b' })
     const changed = await shopper.post('/checkout', typed)
-    expect([changed.status, changed.text]).toEqual([409, expect.stringContaining('Your cart has changed')])
+    expect(changed.status).toBe(409)
+    expect(changed.text).toEqual(expect.stringContaining('Your cart has changed'))
     expectInputPreserved(shopper)
     const variants = [{ sku: 'LAMP', price: { amount: 11_999, currency: 'USD' } }]
     const cheaper = { method: 'PUT', headers: asAdmin, json: { ...lamp, variants } }
     await fetchFrom(app, '/api/admin/products/lamp', cheaper)
     const moved = await shopper.send('/checkout')
-    expect([moved.status, moved.text]).toEqual([409, expect.stringContaining('A price has changed')])
+    expect(moved.status).toBe(409)
+    expect(moved.text).toEqual(expect.stringContaining('A price has changed'))
     expect(moved.text).toContain('The price was $129.99 when you ordered.')
     expectInputPreserved(shopper)
     await shopper.send('/checkout')
@@ -95,10 +98,8 @@ describe('the checkout', () => {
     }
     const { key } = shopper.form('/checkout')
     const unknown = await shopper.send('/checkout', ada)
-    expect([unknown.status, unknown.text]).toEqual([
-      504,
-      expect.stringContaining('will not create a duplicate order'),
-    ])
+    expect(unknown.status).toBe(504)
+    expect(unknown.text).toEqual(expect.stringContaining('will not create a duplicate order'))
     expectInputPreserved(shopper)
     expect(shopper.form('/checkout')['key']).toBe(key)
     app.node.orders.place = place
@@ -145,7 +146,8 @@ describe('an order', () => {
     const again = shopper.form(`/orders/${id}/again`)
     await shopper.post(`/orders/${id}/again`, again)
     await shopper.post(`/orders/${id}/again`, again)
-    expect([shopper.path, shopper.form('/cart/change')['quantity']]).toEqual(['/cart', '1'])
+    expect(shopper.path).toBe('/cart')
+    expect(shopper.form('/cart/change')['quantity']).toBe('1')
     expect(shopper.cookie('souk_items')).toBe('1')
   })
 
@@ -156,7 +158,8 @@ describe('an order', () => {
     const shipped = { headers: asAdmin, json: { status: 'shipped' }, method: 'PATCH' }
     expect((await fetchFrom(app, `/api/admin/orders/${id}`, shipped)).status).toBe(200)
     const late = await shopper.send(`/orders/${id}/cancel`)
-    expect([late.status, late.text]).toEqual([409, expect.stringContaining('can no longer be canceled')])
+    expect(late.status).toBe(409)
+    expect(late.text).toEqual(expect.stringContaining('can no longer be canceled'))
   })
 
   test('is reordered without the items that are no longer for sale', async () => {
@@ -200,7 +203,8 @@ describe('order lookup', () => {
     for (const email of ['', 'eve@example.org']) {
       const refused = await attempt('S-000001', email)
       const withoutValues = (text: string): string => text.replaceAll(/value="[^"]*"/g, '')
-      expect([refused.status, withoutValues(refused.text)]).toEqual([404, withoutValues(unknown.text)])
+      expect(refused.status).toBe(404)
+      expect(withoutValues(refused.text)).toEqual(withoutValues(unknown.text))
     }
     for (let count = 3; count < 20; count += 1) await attempt('S-000001', `${count}@example.org`)
     expect((await attempt('S-000001', ada.email)).status).toBe(429)

@@ -18,15 +18,18 @@ async function shopperWithCart() {
 async function listReads({ host }: TestNode, shopper: Shopper, path: string): Promise<string[]> {
   using query = vi.spyOn(host.parts.log, 'query')
   using request = vi.spyOn(host.parts.rpc, 'request')
-  expect([(await shopper.open(path)).status, shopper.path]).toEqual([200, path])
+  expect((await shopper.open(path)).status).toBe(200)
+  expect(shopper.path).toEqual(path)
   const requests = request.mock.calls.map(([, rpc]) => rpc).filter((rpc) => rpc === pendingOrdersRpc)
   return [...query.mock.calls.map(([definition]) => definition), ...requests].map(({ kind }) => kind).sort()
 }
 
 test('no page asks for the orders of a guest who has none', async () => {
   const { app, shopper } = await shopperWithCart()
-  for (const path of ['/', '/products/lamp', '/cart', '/checkout', '/login', '/register', '/forgot'])
-    expect([path, await listReads(app, shopper, path)]).toEqual([path, []])
+  for (const path of ['/', '/products/lamp', '/cart', '/checkout', '/login', '/register', '/forgot']) {
+    expect(path).toEqual(path)
+    expect(await listReads(app, shopper, path)).toEqual([])
+  }
 })
 
 test('a guest who has ordered finds the forms prefilled', async () => {

@@ -28,7 +28,8 @@ test('a filter takes any value of each list, and follows the catalog on every no
   ]
   for (const [filter, handles] of cases) {
     await put(app, 'collections/some', { title: 'Some', filter })
-    expect([filter, await listHandles(app, 'some')]).toEqual([filter, handles])
+    expect(filter).toEqual(filter)
+    expect(await listHandles(app, 'some')).toEqual(handles)
   }
   await put(app, 'products/lamp', { ...lamp, tags: ['brass'] })
   await vi.waitFor(
@@ -88,7 +89,8 @@ test('invalid input is rejected at its field, and changes nothing', async () => 
   ]
   for (const [path, body, field] of cases) {
     const { status, json } = await put(app, path, body)
-    expect([status, json['errors']?.[0]?.['path']]).toEqual([400, field])
+    expect(status).toBe(400)
+    expect(json['errors']?.[0]?.['path']).toEqual(field)
   }
   expect((await fetchFrom(app, '/api/admin/collections', { headers: asAdmin })).json['items']).toEqual([])
 })

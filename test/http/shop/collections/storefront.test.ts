@@ -25,7 +25,8 @@ test('a default shop shows its name and newest products, and `/` with a query li
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const home = await page(app, '/?utm_source=mail')
   expect(home).toContain('<h1>Souk</h1>')
-  expect([listCards(home), listMenu(home)]).toEqual([['lamp', 'shirt'], ['/products']])
+  expect(listCards(home)).toEqual(['lamp', 'shirt'])
+  expect(listMenu(home)).toEqual(['/products'])
   const filtered = await page(app, '/?category=textiles')
   expect(listCards(filtered)).toEqual(['shirt'])
   expect(filtered).toContain('rel="canonical" href="https://shop.example/products?category=textiles"')
@@ -164,8 +165,10 @@ test('Shopify’s links to collections keep working', async () => {
     'sale/red+mens-grosse': 'c',
     'sale/unknown': '',
     'all/red': 'acd',
-  }))
-    expect([path, listCards(await page(app, `/collections/${path}`)).join('')]).toEqual([path, handles])
+  })) {
+    expect(path).toEqual(path)
+    expect(listCards(await page(app, `/collections/${path}`)).join('')).toEqual(handles)
+  }
   expect(await page(app, '/collections/sale/red')).toMatch(
     /href="\/collections\/sale\/red\?tag=.*href="\/collections\/sale"[^>]*>red ×/,
   )
@@ -189,6 +192,8 @@ test('Shopify’s links to the search and to policies keep working', async () =>
     '/policies/refund-policy': '/pages/returns',
     '/policies/privacy-policy': '/pages/privacy-policy',
     '/policies/shipping-policy': null,
-  }))
-    expect([path, (await fetchFrom(app, path)).headers.get('location')]).toEqual([path, location])
+  })) {
+    expect(path).toEqual(path)
+    expect((await fetchFrom(app, path)).headers.get('location')).toEqual(location)
+  }
 })

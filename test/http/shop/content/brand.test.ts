@@ -61,7 +61,8 @@ test('an invalid text override is rejected with its key and the reason, and chan
   ]
   for (const [name, text, reason] of wrong) {
     const { status, json } = await put(app, { texts: { [name]: text } })
-    expect([status, json['detail']]).toEqual([400, expect.stringContaining(`texts.${name}: `)])
+    expect(status).toBe(400)
+    expect(json['detail']).toEqual(expect.stringContaining(`texts.${name}: `))
     expect(json['detail']).toContain(reason)
   }
   for (const brand of [
@@ -101,12 +102,14 @@ test('the form keeps its input on error, and saves only what differs from the in
   expect(await oversized.text()).toContain('id="logo-error"')
   const drawing = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>'
   const saved = await send({ footer: 'Kiln Street' }, new File([drawing], 'a.svg', { type: 'image/svg+xml' }))
-  expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/shop?saved=true'])
+  expect(saved.status).toBe(303)
+  expect(saved.headers.get('location')).toBe('/admin/shop?saved=true')
   const { json } = await fetchFrom(app, path, { headers: asAdmin })
   expect(Object.keys(json).toSorted()).toEqual(['footer', 'logo'])
   const [, logo = ''] = /<a class="brand"[^>]*><img src="([^"]+)" alt="Souk"/.exec(await page(app)) ?? []
   const served = await fetchFrom(app, logo)
-  expect([served.headers.get('content-type'), served.text]).toEqual(['image/svg+xml', drawing])
+  expect(served.headers.get('content-type')).toBe('image/svg+xml')
+  expect(served.text).toEqual(drawing)
   expect(served.headers.get('content-security-policy')).toContain('sandbox')
   expect((await send({ name: 'Too late' })).status).toBe(412)
 })

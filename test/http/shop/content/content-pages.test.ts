@@ -15,7 +15,8 @@ test('a page written as plain text appears in the footer on all nodes and in the
   const clerk = await AdminClient.at(one)
   const text = 'Send it back **within 30 days**.\r\n\r\n- in its box\r\n- with the slip'
   const saved = await clerk.post('/admin/pages', { title: 'Shipping & Returns', text, revision: '0' })
-  expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/pages?saved=true'])
+  expect(saved.status).toBe(303)
+  expect(saved.headers.get('location')).toBe('/admin/pages?saved=true')
   const path = '/pages/shipping-returns'
   await vi.waitFor(async () => {
     const home = await fetchFrom(other, '/', { headers: browser })
@@ -77,7 +78,8 @@ test('resubmitting a new page after a lost response creates it once', async () =
   // Another page is added before the retry.
   await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here' })
   const again = await clerk.post('/admin/pages', page)
-  expect([again.status, again.headers.get('location')]).toEqual([303, '/admin/pages?saved=true'])
+  expect(again.status).toBe(303)
+  expect(again.headers.get('location')).toBe('/admin/pages?saved=true')
   const { json } = await fetchFrom(app, '/api/admin/pages', { headers: asAdmin })
   expect(json['pages']?.map(({ name }) => name)).toEqual(['shipping', 'imprint'])
 })

@@ -128,22 +128,24 @@ describe('an account', () => {
     const open = async (order: string, as = token) =>
       (await fetchFrom(app, `/api/orders/${order}`, { token: as })).status
     const link = await requestToken(app, token)
-    expect([await listOrders(app, token), await open(id)]).toEqual([[], 404])
+    expect(await listOrders(app, token)).toEqual([])
+    expect(await open(id)).toBe(404)
     expect(await finish(app, await register(app, 'eve@example.org'), link)).toBe(403)
     const reset = await fetchFrom(app, '/api/password-resets/finish', { json: { token: link, password } })
-    expect([reset.status, await finish(app, token, link)]).toEqual([403, 204])
-    expect([await listOrders(app, token), await open(id), await open(foreign)]).toEqual([[id], 200, 404])
+    expect(reset.status).toBe(403)
+    expect(await finish(app, token, link)).toBe(204)
+    expect(await listOrders(app, token)).toEqual([id])
+    expect(await open(id)).toBe(200)
+    expect(await open(foreign)).toBe(404)
     expect((await fetchFrom(app, `/api/orders/${id}/cancel`, { method: 'POST', token })).status).toBe(200)
 
     const json = { email: 'bob@example.org', password }
     const moved = String(
       (await fetchFrom(app, '/api/account/email', { method: 'PUT', token, json })).json['token'],
     )
-    expect([
-      await finish(app, moved, link),
-      await listOrders(app, moved),
-      await open(foreign, moved),
-    ]).toEqual([403, [], 404])
+    expect(await finish(app, moved, link)).toBe(403)
+    expect(await listOrders(app, moved)).toEqual([])
+    expect(await open(foreign, moved)).toBe(404)
   })
 
   test.each([true, false])(

@@ -44,11 +44,10 @@ describe('a discount code', () => {
       [{ firstDay: '2027-02-30' }, 'firstDay'],
       [{ firstDay: '2027-03-02', lastDay: '2027-03-01' }, 'lastDay'],
     ]
-    for (const [fields, name] of cases)
-      expect([fields, listErrors(await fill(add, { code: 'X', percent: '5', ...fields }))]).toEqual([
-        fields,
-        [name],
-      ])
+    for (const [fields, name] of cases) {
+      expect(fields).toEqual(fields)
+      expect(listErrors(await fill(add, { code: 'X', percent: '5', ...fields }))).toEqual([name])
+    }
     expect((await app.node.discounts.list('', 10)).items).toMatchObject([
       { value: { type: 'free-shipping' } },
     ])
@@ -65,9 +64,7 @@ describe('a discount code', () => {
     expect((await clerk.post(`${path}/delete`, form)).status).toBe(412)
     expect(await app.node.discounts.get('SPRING')).toMatchObject({ isEnabled: false, endsAt })
     expect((await clerk.post(`${path}/delete`, await open(path))).status).toBe(303)
-    expect([(await clerk.post(path, form)).status, await app.node.discounts.get('SPRING')]).toEqual([
-      412,
-      null,
-    ])
+    expect((await clerk.post(path, form)).status).toBe(412)
+    expect(await app.node.discounts.get('SPRING')).toBeNull()
   })
 })

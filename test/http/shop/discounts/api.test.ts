@@ -13,7 +13,8 @@ describe('a discount code', () => {
     const { app } = await startShop()
     const send = createClient(app, 'discounts')
     const created = await send('POST', '', { code: '10% off', value, endsAt: '2999-01-01T00:00:00+01:00' })
-    expect([created.status, created.headers.get('location')]).toEqual([201, '/api/admin/discounts/10%25OFF'])
+    expect(created.status).toBe(201)
+    expect(created.headers.get('location')).toBe('/api/admin/discounts/10%25OFF')
     expect(created.json).toMatchObject({
       code: '10%OFF',
       value: { percent: '10' },
@@ -27,10 +28,8 @@ describe('a discount code', () => {
     })
     const seen = { 'if-match': created.headers.get('etag') }
     const replaced = await send('PUT', '/10%25off', { ...(created.json as object), enabled: false }, seen)
-    expect([replaced.json['status'], (await send('GET', '/10%25OFF')).json]).toEqual([
-      'disabled',
-      replaced.json,
-    ])
+    expect(replaced.json['status']).toBe('disabled')
+    expect((await send('GET', '/10%25OFF')).json).toEqual(replaced.json)
     expect((await send('PUT', '/10%25OFF', { value }, seen)).status).toBe(412)
     expect((await send('DELETE', '/10%25OFF', undefined, seen)).status).toBe(412)
     for (const tag of ['*', '"0"', '"7"'])
@@ -38,9 +37,8 @@ describe('a discount code', () => {
     const five = await send('PUT', '/FIVE', { value: { type: 'amount', amount: usd(500) } })
     expect((await send('GET', '?limit=1')).json).toEqual({ items: [replaced.json], next: '10%OFF' })
     expect((await send('GET', '?cursor=10%25OFF')).json).toEqual({ items: [five.json], next: null })
-    expect([(await send('DELETE', '/10%25OFF')).status, (await send('DELETE', '/10%25OFF')).status]).toEqual([
-      204, 404,
-    ])
+    expect((await send('DELETE', '/10%25OFF')).status).toBe(204)
+    expect((await send('DELETE', '/10%25OFF')).status).toBe(404)
     const gone = { discount: { code: '10%OFF', now: null } }
     expect(await readEvents(app, 'discount')).toEqual([
       ['discount.created', gone],
@@ -64,7 +62,9 @@ describe('a discount code', () => {
     ]
     for (const [fields, path] of cases) {
       const { status, json } = await send('POST', '', { code: 'TEN', value, ...fields })
-      expect([fields, status, json['errors']?.[0]?.['path']]).toEqual([fields, 400, path])
+      expect(fields).toEqual(fields)
+      expect(status).toBe(400)
+      expect(json['errors']?.[0]?.['path']).toEqual(path)
     }
     expect((await send('GET')).json['items']).toEqual([])
   })

@@ -30,11 +30,9 @@ test('the API previews, erases, reports a pending erasure, and does not log the 
     token: adminToken,
     json: { status: 'shipped' },
   })
-  expect([shipped.status, shipped.json['contact'], shipped.json['erasure']]).toEqual([
-    200,
-    undefined,
-    undefined,
-  ])
+  expect(shipped.status).toBe(200)
+  expect(shipped.json['contact']).toBeUndefined()
+  expect(shipped.json['erasure']).toBeUndefined()
   expect((await send('/api/admin/erasures', { email })).json).toMatchObject({
     openOrders: 0,
     closedOrders: 0,

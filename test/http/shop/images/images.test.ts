@@ -50,7 +50,10 @@ test('every node serves a photo in all widths, rotated upright and without EXIF 
     expect(headers.get('cache-control')).toContain('immutable')
     expect(headers.get('content-type')).toBe('image/webp')
     const { width, height, exif, orientation } = await sharp(whole).metadata()
-    expect([width, height, exif, orientation]).toEqual([500, 1_000, undefined, undefined])
+    expect(width).toBe(500)
+    expect(height).toBe(1_000)
+    expect(exif).toBeUndefined()
+    expect(orientation).toBeUndefined()
     const [red = 0, , blue = 0] = await sharp(whole)
       .extract({ left: 250, top: 100, width: 1, height: 1 })
       .raw()
@@ -79,8 +82,10 @@ test('accepts every common format and color space', async () => {
     'image/gif': photo(64, 64).gif(),
     'image/jpeg': photo(64, 64).toColourspace('cmyk').jpeg(),
   }
-  for (const [type, made] of Object.entries(formats))
-    expect([type, (await upload(app, await made.toBuffer(), type)).status]).toEqual([type, 201])
+  for (const [type, made] of Object.entries(formats)) {
+    expect(type).toEqual(type)
+    expect((await upload(app, await made.toBuffer(), type)).status).toBe(201)
+  }
   const grey = await sharp({ create: { width: 40, height: 30, channels: 3, background: 'red' } })
     .toColourspace('b-w')
     .png()

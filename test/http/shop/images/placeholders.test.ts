@@ -7,7 +7,9 @@ test('every sample product has an image of its own, and any other name gets the 
   const { app } = await startShop()
   const get = async (path: string): Promise<string> => {
     const { status, headers, text } = await fetchFrom(app, path)
-    expect([path, status, headers.get('content-type')]).toEqual([path, 200, 'image/svg+xml'])
+    expect(path).toEqual(path)
+    expect(status).toBe(200)
+    expect(headers.get('content-type')).toBe('image/svg+xml')
     return text
   }
   const csv = readFileSync(new URL('../../../../scripts/sample-catalog.csv', import.meta.url))

@@ -165,7 +165,8 @@ describe('an import as a job', () => {
       }
       const key = { 'idempotency-key': 'k' }
       const failed = await load(csv(1_000), '', key, one)
-      expect([failed.status, failed.json['type']]).toEqual([504, '/problems/outcome-unknown'])
+      expect(failed.status).toBe(504)
+      expect(failed.json['type']).toBe('/problems/outcome-unknown')
       // The batches before the failure, plus the batches in flight.
       const sent = 1 + importBatchesInFlightMax
       expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)

@@ -44,7 +44,8 @@ test('variants that share a SKU are sold separately', async () => {
 
 test('stock is kept, and comes back in the export', async () => {
   const { report, column } = await importCase('sold-out')
-  expect([report.ignoredValues, report.stockUpdated]).toEqual([undefined, 3])
+  expect(report.ignoredValues).toBeUndefined()
+  expect(report.stockUpdated).toBe(3)
   expect(await column('Variant Inventory Tracker')).toEqual(['shopify', 'shopify', 'shopify', ''])
   expect(await column('Variant Inventory Qty')).toEqual(['0', '1', '0', '0'])
 })
@@ -94,7 +95,8 @@ test('the apostrophe before a SKU is not part of it', async () => {
 
 test('Shopify’s current headers', async () => {
   const { product, prices } = await importCase('new-headers')
-  expect([prices('linen-apron'), prices('oven-cloth')]).toEqual([[3_400, 3_800], [950]])
+  expect(prices('linen-apron')).toEqual([3_400, 3_800])
+  expect(prices('oven-cloth')).toEqual([950])
   expect(product('linen-apron')).toMatchObject({
     status: 'active',
     category: 'Aprons',
@@ -149,8 +151,10 @@ test('WooCommerce’s export', async () => {
       { sku: null, title: 'Moss', price: { amount: 4_500 }, compareAtPrice: null },
     ],
   })
-  expect([prices('cork-trivet'), prices('copper-ladle')]).toEqual([[750], [2_100]])
-  expect([product('cork-trivet').status, product('copper-ladle').status]).toEqual(['active', 'draft'])
+  expect(prices('cork-trivet')).toEqual([750])
+  expect(prices('copper-ladle')).toEqual([2_100])
+  expect(product('cork-trivet').status).toBe('active')
+  expect(product('copper-ladle').status).toBe('draft')
 })
 
 test.each(['Harici URL', 'Harici adres'])(

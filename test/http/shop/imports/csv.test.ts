@@ -55,12 +55,10 @@ describe('prices', () => {
   })
 
   test('round-trip through formatting and parsing', () => {
-    expect([formatPrice(5, 2), formatPrice(12_999, 2), formatPrice(1_500, 0), formatPrice(1, 3)]).toEqual([
-      '0.05',
-      '129.99',
-      '1500',
-      '0.001',
-    ])
+    expect(formatPrice(5, 2)).toBe('0.05')
+    expect(formatPrice(12_999, 2)).toBe('129.99')
+    expect(formatPrice(1_500, 0)).toBe('1500')
+    expect(formatPrice(1, 3)).toBe('0.001')
   })
 })
 
@@ -213,7 +211,9 @@ describe('importing CSV', () => {
   ])('rejects a file with %s', async (_name, file) => {
     const { load, app } = await shop()
     const { status, json } = await load(file)
-    expect([status, json['type'], app.node.catalog.version()]).toEqual([400, '/problems/invalid-request', 0])
+    expect(status).toBe(400)
+    expect(json['type']).toBe('/problems/invalid-request')
+    expect(app.node.catalog.version()).toBe(0)
   })
 
   test('rejects other media types and invalid UTF-8', async () => {

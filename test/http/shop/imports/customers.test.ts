@@ -19,14 +19,13 @@ async function findCustomer({ node }: TestNode, q: string) {
 test('Shopify’s customers cause no event; the report has what is dropped but nothing personal', async () => {
   const { app, load } = await startImportingShop()
   const { diff, ...preview } = await load(file, '?dryRun=true')
-  expect([diff, await findCustomer(app, ada.email)]).toEqual([[], undefined])
+  expect(diff).toEqual([])
+  expect(await findCustomer(app, ada.email)).toBeUndefined()
   const report = await load(file)
   expect(report).toEqual(preview)
-  expect([report.kind, report.created, report.rejected.map(({ line }) => line)]).toEqual([
-    'customers',
-    2,
-    [4, 5, 6],
-  ])
+  expect(report.kind).toBe('customers')
+  expect(report.created).toBe(2)
+  expect(report.rejected.map(({ line }) => line)).toEqual([4, 5, 6])
   expect(report.ignoredColumns).toEqual([
     'Customer ID',
     'Accepts Email Marketing',
@@ -59,10 +58,8 @@ test('Shopify’s customers cause no event; the report has what is dropped but n
   const clerk = await AdminClient.at(app)
   expect((await clerk.get(`/admin/customers/${customer!.id}`)).text).toContain('Has not set a password yet')
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: ada.email } })
-  expect([await findCustomer(app, ada.email), app.host.stores.shop.notes.list(customer!.id)]).toEqual([
-    undefined,
-    [],
-  ])
+  expect(await findCustomer(app, ada.email)).toBeUndefined()
+  expect(app.host.stores.shop.notes.list(customer!.id)).toEqual([])
 })
 
 test('an imported note has an id that no log entry has, is the oldest, and can be deleted', async () => {

@@ -46,12 +46,11 @@ test.each([
   '%s of Shopify’s inventory sets the available units of variants without a SKU, and nothing else',
   async (_name, file) => {
     const { load, quantities, app } = await begin()
-    expect([(await load(file, '?dryRun=true')).stockUpdated, await quantities()]).toEqual([
-      3,
-      [null, null, null],
-    ])
+    expect((await load(file, '?dryRun=true')).stockUpdated).toBe(3)
+    expect(await quantities()).toEqual([null, null, null])
     expect(await load(file)).toMatchObject({ stockUpdated: 3, rejected: [] })
-    expect([await quantities(), app.node.catalog.version()]).toEqual([[7, 0, 1], 1])
+    expect(await quantities()).toEqual([7, 0, 1])
+    expect(app.node.catalog.version()).toBe(1)
   },
 )
 

@@ -43,8 +43,10 @@ test('a WooCommerce product without a price is a draft until it has one', async 
   const file = (price: string): string => `Name,Published,Regular price\nVase,1,${price}\n`
   expect(listWarnings(await load(file('')))).toMatch(/without a price.* vase/)
   expect(await load(file(''))).toMatchObject({ unchanged: 1 })
-  expect([product('vase').status, prices('vase')]).toEqual(['draft', [0]])
+  expect(product('vase').status).toBe('draft')
+  expect(prices('vase')).toEqual([0])
   await load(file('5'))
   await load(file(''))
-  expect([product('vase').status, prices('vase')]).toEqual(['active', [500]])
+  expect(product('vase').status).toBe('active')
+  expect(prices('vase')).toEqual([500])
 })

@@ -117,7 +117,8 @@ test('warnings are bounded, and still count every product', () => {
   for (let line = 1; line <= 200_000; line += 1)
     warnings.add('markup', `kind ${line % 200}`, { handle: 'h'.repeat(255), line })
   const list = warnings.list()
-  expect([list.length, list.reduce((sum, { count }) => sum + count, 0)]).toEqual([101, 200_000])
+  expect(list.length).toBe(101)
+  expect(list.reduce((sum, { count }) => sum + count, 0)).toBe(200_000)
   expect(JSON.stringify(list).length).toBeLessThan(500_000)
 })
 
@@ -152,5 +153,6 @@ test('a price that a program computed loses its noise, but a fraction of a cent 
     `Handle,Title,Variant Price\n${cells.map((cell, at) => `p${at},P,${cell}\n`).join('')}`,
   )
   expect(['p0', 'p1', 'p2'].flatMap(prices)).toEqual([1_234, 1_234, 1_999])
-  expect([report.rejected.map(({ line }) => line), report.warnings]).toEqual([[5, 6], undefined])
+  expect(report.rejected.map(({ line }) => line)).toEqual([5, 6])
+  expect(report.warnings).toBeUndefined()
 })

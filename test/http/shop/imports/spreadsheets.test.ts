@@ -61,7 +61,8 @@ test('a code page is recognized by its words, and named', async () => {
     const report = await load(
       Buffer.concat([Buffer.from('Handle,Price,Title\na,1,'), Buffer.from(hex, 'hex')]),
     )
-    expect([product('a').title, listWarnings(report)]).toEqual([title, expect.stringContaining(encoding)])
+    expect(product('a').title).toEqual(title)
+    expect(listWarnings(report)).toEqual(expect.stringContaining(encoding))
   }
 })
 
@@ -90,10 +91,8 @@ test.each([
   for (const cell of cells) numbers.observe(cell)
   let count = 0
   const prices = cells.map((cell) => numbers.readPrice(cell, () => void (count += 1)))
-  expect([prices.map((price) => (isMessage(price) ? null : price.amount)), count]).toEqual([
-    amounts,
-    warningsCount,
-  ])
+  expect(prices.map((price) => (isMessage(price) ? null : price.amount))).toEqual(amounts)
+  expect(count).toEqual(warningsCount)
 })
 
 test('a rounded SKU or barcode is named, and does not replace the stored one', async () => {
@@ -116,7 +115,8 @@ test('lines that a program has saved in one column are restored, with their numb
   expect(listWarnings(report)).toContain('first column')
   await load('Handle,Title,Price\r\n"c,""C, large"",1"\r\n')
   await load('"Name,""Regular price"""\r\nD,1\r\n')
-  expect([product('c').title, product('d').title]).toEqual(['C, large', 'D'])
+  expect(product('c').title).toBe('C, large')
+  expect(product('d').title).toBe('D')
   for (const file of ['Title,Price\n"E, ""F""",1\n', 'Title;Price\n"G, H";1\n'])
     expect(await load(file)).toEqual(expect.not.objectContaining({ warnings: expect.anything() }))
 })

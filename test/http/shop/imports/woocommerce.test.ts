@@ -130,7 +130,8 @@ test('products with the same name stay apart, also in a later file with one of t
   const { load, prices } = await startImportingShop()
   await load('ID,Name,Regular price\n1,Mug,1\n2,Mug,2\n')
   await load('ID,Name,Regular price\n2,Mug,3\n')
-  expect([prices('mug'), prices('mug-2')]).toEqual([[100], [300]])
+  expect(prices('mug')).toEqual([100])
+  expect(prices('mug-2')).toEqual([300])
 })
 
 test('translated titles are found by their words, or by their order in a complete export', async () => {

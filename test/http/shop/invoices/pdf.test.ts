@@ -79,7 +79,8 @@ test('the downloads of one order are limited, from however many addresses', asyn
   const get = async ({ id, token }: typeof own, number: string) =>
     (await fetchFrom(app, `/api/orders/${id}/invoices/${number}/pdf`, { token })).status
   for (let count = 0; count < 10; count += 1) expect(await get(own, 'INV-000001')).toBe(200)
-  expect([await get(own, 'INV-000001'), await get(other, 'INV-000002')]).toEqual([429, 200])
+  expect(await get(own, 'INV-000001')).toBe(429)
+  expect(await get(other, 'INV-000002')).toBe(200)
 })
 
 test(

@@ -75,7 +75,8 @@ test('the account is shown while money is due, and its QR code only for euros', 
 test('a credit note is listed with a minus, unless it only moves tax', () => {
   const format = (total: number) =>
     formatInvoiceTotal(new I18n('en', () => 2), { ...base, kind: 'credit-note', total }, 'EUR')
-  expect([format(100), format(0)]).toEqual(['−€1.00', '€0.00'])
+  expect(format(100)).toBe('−€1.00')
+  expect(format(0)).toBe('€0.00')
 })
 
 test('a French document has a space before each colon', () => {

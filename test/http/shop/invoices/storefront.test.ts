@@ -56,7 +56,8 @@ test('a German invoice and its credit note state what § 14 UStG asks for, and n
   })
   await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
   await app.node.orders.correctContact(id, { contact: { ...buyerContact, name: 'Max' } })
-  expect([await read(), await readApi()]).toEqual([documents, exported])
+  expect(await read()).toEqual(documents)
+  expect(await readApi()).toEqual(exported)
   expect(readDocuments(await fetchFrom(app, `/orders/${id}/invoices/INV-000001`, { token }))).toEqual([
     documents[0],
   ])
@@ -94,7 +95,8 @@ test('only the order’s shopper, or whoever looks it up, opens its documents', 
   expect(readDocuments(await find({ ...lookup, invoice: 'INV-000001' }))[0]).toContain(buyer.name)
   for (const wrong of [{ invoice: 'INV-000002' }, { invoice: 'INV-000001', email: 'eve@example.org' }]) {
     const response = await find({ ...lookup, ...wrong })
-    expect([response.status, readDocuments(response)]).toEqual([404, []])
+    expect(response.status).toBe(404)
+    expect(readDocuments(response)).toEqual([])
   }
 })
 
@@ -107,7 +109,8 @@ test('the lookup shows the buyer only to those who know the postal code, and lim
   expect((await open(' 51 147')).text).toContain(buyer.address)
   for (let count = 0; count < 20; count += 1) {
     const { status, text } = await open(count === 0 ? '' : String(10_000 + count))
-    expect([status, text]).toEqual([404, expect.stringContaining('id="proof-error"')])
+    expect(status).toBe(404)
+    expect(text).toEqual(expect.stringContaining('id="proof-error"'))
     expect(text).not.toMatch(/Erika|Heidestraße|51147/)
   }
   expect((await open(buyer.postalCode)).status).toBe(429)
@@ -152,7 +155,8 @@ test('viewing issues nothing; printing issues what is missing, except for cancel
   expect((await clerk.get(`/admin/orders/${first.id}`)).text).toContain('href="/admin/invoices/INV-000001"')
   const search = async (q: string) => (await clerk.get(`/admin/invoices?q=${q}`)).text.match(/(?<=>)INV-\d+/g)
   for (const q of ['inv-000002', '2', second.number]) expect(await search(q)).toEqual(['INV-000002'])
-  expect([await search(''), await search('%3F')]).toEqual([['INV-000002', 'INV-000001'], null])
+  expect(await search('')).toEqual(['INV-000002', 'INV-000001'])
+  expect(await search('%3F')).toBeNull()
 })
 
 test('the erasure pages say until when invoices keep the buyer', async () => {

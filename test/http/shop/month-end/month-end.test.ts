@@ -174,5 +174,6 @@ test('an archive can have more entries than a classic ZIP file counts', scale, a
     for (let number = 0; number < 65_540; number += 1) yield { name: `${number}`, input: `${number}` }
   }
   const files = unzipSync(Buffer.concat(await Array.fromAsync(streamZip(entries()))))
-  expect([Object.keys(files).length, strFromU8(files['65539']!)]).toEqual([65_540, '65539'])
+  expect(Object.keys(files).length).toBe(65_540)
+  expect(strFromU8(files['65539']!)).toBe('65539')
 })

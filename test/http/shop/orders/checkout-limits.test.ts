@@ -58,9 +58,12 @@ test.for(['quote', 'order', 'apply', 'update', 'submit'] as const)(
     for (let count = 0; count < 3; count += 1) expect(await guesser.quote('TEN')).toBe(200)
     for (const code of ['A', 'B']) expect(await guesser[path](code)).not.toBe(429)
     const next = await newShopper(app)
-    for (const attempt of Object.values(next))
-      expect([await attempt('TEN'), await attempt('C')]).toEqual([429, 429])
-    expect([await next.quote(), await next.order()]).toEqual([200, 201])
+    for (const attempt of Object.values(next)) {
+      expect(await attempt('TEN')).toBe(429)
+      expect(await attempt('C')).toBe(429)
+    }
+    expect(await next.quote()).toBe(200)
+    expect(await next.order()).toBe(201)
   },
 )
 
@@ -87,5 +90,7 @@ test('losing a sale does not use up an IP address’s orders, but attempts are l
   for (let count = 0; count < 5; count += 1) statuses.push(await (await newShopper(app)).order())
   expect(statuses).toEqual([201, 409, 409, 409, 409])
   const { order } = await newShopper(app)
-  expect([await order(), await order(), await order()]).toEqual([409, 409, 429])
+  expect(await order()).toBe(409)
+  expect(await order()).toBe(409)
+  expect(await order()).toBe(429)
 })

@@ -77,10 +77,8 @@ describe('what needs no shipping', () => {
     await issueInvoices(app)
     await addCourse(app, 0)
     const id = await order(app, 'COURSE')
-    expect([
-      (await app.node.orders.get(id)).order.status,
-      app.host.stores.shop.invoices.listNumbers(id),
-    ]).toEqual(['shipped', []])
+    expect((await app.node.orders.get(id)).order.status).toBe('shipped')
+    expect(app.host.stores.shop.invoices.listNumbers(id)).toEqual([])
   })
 
   test('has an invoice that says nothing of a shipment', async () => {

@@ -59,7 +59,8 @@ test('e-mail limits know the client of a password reset, and of an order without
   await fetchFrom(app, '/api/password-resets', { json, from: '192.0.2.1' })
   const { accounts, unpaid } = app.host.stores.shop
   const client = unpaid.getClient(String(id) as OrderId)
-  expect([client?.length, accounts.getResetClient(accounts.byEmail(json.email)!.id)]).toEqual([16, client])
+  expect(client?.length).toBe(16)
+  expect(accounts.getResetClient(accounts.byEmail(json.email)!.id)).toEqual(client)
 })
 
 test('a retry from another network finds its order', async () => {

@@ -38,7 +38,8 @@ const lookUp = async (app: TestNode, url: URL) =>
 describe('a shopper', () => {
   test('is redirected to the payment page, which learns the amount but no personal data', async () => {
     const { app, shopper, id, url } = await atPayment()
-    expect([url.origin, url.searchParams.get('shop')]).toEqual(['https://pay.example', '1'])
+    expect(url.origin).toBe('https://pay.example')
+    expect(url.searchParams.get('shop')).toBe('1')
     expect(shopper.text).toMatch(/S-000001[^]*href="https:\/\/pay\.example\/now\?shop=1[^"]*"\s*>Pay now/)
     const { json, text } = await lookUp(app, url)
     expect(json).toMatchObject({
@@ -141,7 +142,8 @@ describe('an integration', () => {
     })
     expect((await patch(app, id, pay, { 'if-match': etag })).json).toEqual(paid.json)
     const late = await patch(app, id, { status: 'shipped' }, { 'if-match': etag })
-    expect([late.status, late.json['type']]).toEqual([412, '/problems/precondition-failed'])
+    expect(late.status).toBe(412)
+    expect(late.json['type']).toBe('/problems/precondition-failed')
     const next = paid.headers.get('etag') ?? ''
     expect((await patch(app, id, { status: 'shipped' }, { 'if-match': next })).status).toBe(200)
   })
@@ -251,7 +253,8 @@ test.each([
   const otherGuest = { cookie: `souk_session=${(await guest(app)).token}` }
   for (const headers of [{}, otherGuest]) {
     const returned = await fetchFrom(app, `http://${host}${path}`, { headers })
-    expect([returned.status, returned.headers.get('location')]).toEqual([303, `http://${otherHost}${path}`])
+    expect(returned.status).toBe(303)
+    expect(returned.headers.get('location')).toEqual(`http://${otherHost}${path}`)
     expect(
       (await fetchFrom(app, `http://${otherHost}${path}`, { headers })).headers.get('location'),
     ).toBeNull()

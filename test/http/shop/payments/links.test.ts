@@ -24,7 +24,8 @@ test('an email’s link shows the order and its invoice, allows payment, and cha
   const { text, headers } = await visitor.open(url)
   expect(text).toMatch(/noindex[^]*Pay now[^]*Erika Mustermann/)
   expect(text).not.toContain(`action="/orders/${id}`)
-  expect([headers.get('referrer-policy'), headers.get('cache-control')]).toEqual(['no-referrer', 'no-store'])
+  expect(headers.get('referrer-policy')).toBe('no-referrer')
+  expect(headers.get('cache-control')).toBe('no-store')
   expect((await visitor.open(url.replace('?', '/pay?'))).headers.get('refresh')).toContain('pay.example')
   expect((await visitor.post(url.replace('?', '/cancel?'), {})).status).toBe(401)
   await pay()
@@ -116,5 +117,6 @@ test('staff who may only read orders see no token in an email', async () => {
     expect(text).toContain('?reference=')
     return new Set(text.match(/\b[op]1\./g)).size
   }
-  expect([await countTokens('reader'), await countTokens('orders')]).toEqual([0, 2])
+  expect(await countTokens('reader')).toBe(0)
+  expect(await countTokens('orders')).toBe(2)
 })

@@ -121,7 +121,8 @@ describe('the checkout', () => {
     expect((await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })).status).toBe(409)
     await put(app, { bankTransfer: { ...bankTransfer, enabled: false }, onDelivery })
     expect((await shopper.open('/checkout')).text).toContain('nothing in your cart is delivered')
-    expect([(await shopper.send('/checkout', ada)).status, await listNumbers(app, 'any')]).toEqual([409, []])
+    expect((await shopper.send('/checkout', ada)).status).toBe(409)
+    expect(await listNumbers(app, 'any')).toEqual([])
   })
 
   test('offers payment on delivery only for its countries', async () => {
@@ -228,7 +229,8 @@ describe('the admin', () => {
     expect((await clerk.get(`${path}/slip`)).text).toContain('Due on delivery: $129.99')
     const ship = async ({ id }: typeof cash): Promise<number> =>
       (await clerk.post('/admin/orders/ship', { [`pick.${String(id)}`]: 'on', key: 'k' })).status
-    expect([await ship(transfer), await ship(cash)]).toEqual([409, 303])
+    expect(await ship(transfer)).toBe(409)
+    expect(await ship(cash)).toBe(303)
     const csv = await clerk.get('/admin/orders/export?format=csv')
     expect(csv.text).toMatch(/Payment method,Holds,[^]*,on-delivery,,[^]*,bank-transfer,,/)
   })

@@ -66,7 +66,8 @@ test('only a webhook with the right signature is accepted', async () => {
   const unsigned = { headers: { 'stripe-signature': 't=1,v1=' }, json: account.events[0] }
   expect((await fetchFrom(app, '/api/stripe/webhook', unsigned)).status).toBe(400)
   expect((await admin('/admin')).text).toContain('A webhook could not be verified')
-  expect([(await deliver()).status, (await deliver()).status]).toEqual([200, 200])
+  expect((await deliver()).status).toBe(200)
+  expect((await deliver()).status).toBe(200)
   expect(await read()).toMatchObject({ status: 'paid', paid: { amount: 12_999 } })
   expect((await admin('/admin')).text).not.toContain('could not be verified')
 })
@@ -93,7 +94,9 @@ test('while Stripe fails, the payment link says why, and works again later', asy
   const { stripe, account, admin, openPaymentPage } = await start()
   stripe.lose = () => 'request'
   const { status, headers, text } = await openPaymentPage()
-  expect([status, headers.get('retry-after'), headers.get('refresh')]).toEqual([503, '5', null])
+  expect(status).toBe(503)
+  expect(headers.get('retry-after')).toBe('5')
+  expect(headers.get('refresh')).toBeNull()
   expect(text).toMatch(/unavailable right now[^]*href="\/orders\/\w+\?token=/)
   expect((await admin('/admin')).text).toContain('Stripe can’t be reached')
   stripe.lose = () => null
@@ -107,7 +110,9 @@ test('a visitor can’t use up Stripe’s rate limit through the payment link', 
   const budgets = { payments: { address: { perSecond: 1e-6, burst: 2 } } }
   const { openPaymentPage } = await start({ http: { budgets } })
   const open = async () => (await openPaymentPage({ from: '203.0.113.1' })).status
-  expect([await open(), await open(), await open()]).toEqual([200, 200, 429])
+  expect(await open()).toBe(200)
+  expect(await open()).toBe(200)
+  expect(await open()).toBe(429)
 })
 
 test('a test key does not complete the payment step of the checklist', async () => {

@@ -39,7 +39,9 @@ test('the image has the modules of the code inside its margin, and only euros ha
   expect(rows.map((row, y) => row.map((_, x) => data[(8 * y + 36) * info.width + 8 * x + 36] === 0))).toEqual(
     rows,
   )
-  expect([info.width, data[0], createTransferQr(way, 'CHF')]).toEqual([8 * (rows.length + 8), 255, null])
+  expect(info.width).toEqual(8 * (rows.length + 8))
+  expect(data[0]).toBe(255)
+  expect(createTransferQr(way, 'CHF')).toBeNull()
 })
 
 test('order page, e-mail, API and invoice have the account, and the search finds the reference', async () => {
@@ -91,7 +93,8 @@ test('a bad setting gets its error at the field, and changes nothing', async () 
   const wrong = { iban: 'DE89370400440532013001', bic: 'COBA', holder: '', countries: 'DE, Austria' }
   for (const [name, value] of Object.entries(wrong)) {
     const { status, text } = await clerk.post('/admin/payments', { ...form, [name]: value })
-    expect([status, text.match(/id="\w+-error"/g)]).toEqual([400, [`id="${name}-error"`]])
+    expect(status).toBe(400)
+    expect(text.match(/id="\w+-error"/g)).toEqual([`id="${name}-error"`])
   }
   expect(app.node.payments.settings().revision).toBe(0)
   await clerk.post('/admin/payments', { ...form, countries: 'de at,' })

@@ -39,7 +39,8 @@ describe('the checkout settings', () => {
       ],
     })
     const again = await send('PUT', '', (await send('GET')).json)
-    expect([again.json, again.headers.get('etag')]).toEqual([saved.json, saved.headers.get('etag')])
+    expect(again.json).toEqual(saved.json)
+    expect(again.headers.get('etag')).toEqual(saved.headers.get('etag'))
     expect((await send('PUT', '', {}, { 'if-match': '"0"' })).status).toBe(412)
     expect(await readEvents(app, 'checkout-settings')).toEqual([
       ['checkout-settings.updated', { checkoutSettings: saved.json }],
@@ -87,11 +88,9 @@ describe('the checkout settings', () => {
     ]
     for (const [settings, path] of cases) {
       const { status, json } = await send('PUT', '', { country: 'US', ...settings })
-      expect([settings, status, json['errors']?.map((error) => error['path'])]).toEqual([
-        settings,
-        400,
-        [path],
-      ])
+      expect(settings).toEqual(settings)
+      expect(status).toBe(400)
+      expect(json['errors']?.map((error) => error['path'])).toEqual([path])
     }
     expect((await send('GET')).headers.get('etag')).toBe('"0"')
   })

@@ -38,10 +38,8 @@ describe('the general settings', () => {
     const before = settings()
     const typed = { payWithin: '-1', sellerTaxId: 'DE1', invoiceRetentionYears: '31' }
     const response = await fill(path, typed)
-    expect([response.status, listErrors(response)]).toEqual([
-      400,
-      ['payWithin', 'sellerName', 'invoiceRetentionYears'],
-    ])
+    expect(response.status).toBe(400)
+    expect(listErrors(response)).toEqual(['payWithin', 'sellerName', 'invoiceRetentionYears'])
     expect(readFields(response)).toMatchObject(typed)
     expect(listErrors(await fill(path, { country: 'XX', timeZone: 'Berlin' }))).toEqual([
       'country',
@@ -56,7 +54,8 @@ describe('the general settings', () => {
     await fill('/admin/tax/DE/new', { rate: '19' })
     expect((await clerk.post(path, { ...form, payWithin: '1' })).status).toBe(303)
     const stale = await clerk.post(path, { ...form, payWithin: '2' })
-    expect([stale.status, settings().payWithinHours]).toEqual([412, 24])
+    expect(stale.status).toBe(412)
+    expect(settings().payWithinHours).toBe(24)
     await clerk.post(path, readFields(stale))
     expect(settings()).toMatchObject({ payWithinHours: 48, taxRates: [{ rate: '19' }] })
   })
@@ -103,11 +102,10 @@ describe('a shipping rate', () => {
       [{ weightOver: '5', weightMax: '1' }, 'weightMax'],
       [{ name: 'Other', daysMin: '5', daysMax: '1' }, 'daysMax'],
     ]
-    for (const [fields, name] of cases)
-      expect([fields, listErrors(await clerk.post(add, { ...standard, ...fields }))]).toEqual([
-        fields,
-        [name],
-      ])
+    for (const [fields, name] of cases) {
+      expect(fields).toEqual(fields)
+      expect(listErrors(await clerk.post(add, { ...standard, ...fields }))).toEqual([name])
+    }
     const [light] = await ratePaths(list)
     expect(listErrors(await fill(light!, { weightMax: '3' }))).toEqual(['countries'])
     expect(settings()).toEqual(before)
@@ -119,9 +117,8 @@ describe('a shipping rate', () => {
     const [one] = (await ratePaths(list)) as [string]
     const form = await open(one)
     expect((await clerk.post(`${one}/delete`, {})).status).toBe(303)
-    expect([(await clerk.post(one, form)).status, (await clerk.post(`${one}/delete`, {})).status]).toEqual([
-      412, 412,
-    ])
+    expect((await clerk.post(one, form)).status).toBe(412)
+    expect((await clerk.post(`${one}/delete`, {})).status).toBe(412)
     expect(settings().shippingRates).toMatchObject([{ name: 'Two' }])
     expect((await clerk.post(`${one}/delete`, {})).text).toMatch(/already changed or deleted.*>Two</s)
   })
@@ -158,10 +155,8 @@ describe('tax rates', () => {
       { region: 'NY', rate: '8.875' },
     ])
     expect((await fill(table, {})).status).toBe(303)
-    expect([
-      (await ratePaths('/admin/tax/US')).length,
-      (await ratePaths('/admin/tax/US?q=10299')).length,
-    ]).toEqual([100, 1])
+    expect((await ratePaths('/admin/tax/US')).length).toBe(100)
+    expect((await ratePaths('/admin/tax/US?q=10299')).length).toBe(1)
     expect((await fill(table, { rates: 'DE,,,,19\n\nFR,,,,190' })).text).toContain(
       'Line 3, rate: must be a percentage',
     )

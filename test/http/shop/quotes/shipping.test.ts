@@ -49,7 +49,8 @@ test.for([
 ] as const)('%j gets an error at its field', async ([typed, name]) => {
   const { fill, settings } = await openAdmin()
   const response = await fill(`${path}/new`, { name: 'Post', price: '5', ...typed })
-  expect([listErrors(response), settings().shippingRates]).toEqual([[name], []])
+  expect(listErrors(response)).toEqual([name])
+  expect(settings().shippingRates).toEqual([])
 })
 
 test('a new delivery goes before the pickup, and the merchant can move any method up', async () => {

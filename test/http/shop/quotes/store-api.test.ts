@@ -116,11 +116,9 @@ describe('a quote', () => {
     ] as const) {
       expect(await quote(choices)).toMatchObject({ shippingRefusal: { reason } })
       const problem = await order({ hash: '*', ...choices })
-      expect([problem['type'], problem['reason'], problem['shippingOptions']?.length]).toEqual([
-        '/problems/not-shippable',
-        reason,
-        options,
-      ])
+      expect(problem['type']).toBe('/problems/not-shippable')
+      expect(problem['reason']).toEqual(reason)
+      expect(problem['shippingOptions']?.length).toEqual(options)
     }
   })
 })
@@ -160,7 +158,8 @@ test('`out-of-stock` has one shape with and without a log entry, and the cart st
   for (const available of [2, 0]) {
     await setStock(app.node, 'SHIRT-S', available)
     const { status, shortages } = await order({ hash: '*' })
-    expect([status, shortages]).toEqual([409, [{ variant, sku: 'SHIRT-S', requested: 3, available }]])
+    expect(status).toBe(409)
+    expect(shortages).toEqual([{ variant, sku: 'SHIRT-S', requested: 3, available }])
     expect(await cart()).toMatchObject({ items: [{ quantity: 3, available: available > 0 }] })
   }
   expect(app.host.stores.shop.orders.page({ limit: 9 }).items).toHaveLength(1)

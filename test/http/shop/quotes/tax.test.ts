@@ -44,7 +44,8 @@ describe('the checklist and the dashboard', () => {
     await fill('/admin/tax/CH/new?exempt=true', { reason: 'export' })
     expect(await readTodo()).toBe('Choose which VAT your customers in other EU countries pay.')
     await fill('/admin/tax/eu', { euVat: 'destination' })
-    expect([await readTodo(), findRate({ country: 'AT' })?.rate]).toEqual([null, '20'])
+    expect(await readTodo()).toBeNull()
+    expect(findRate({ country: 'AT' })?.rate).toBe('20')
     expect(findRate({ country: 'ES', postalCode: '38001' })).toMatchObject({
       exemption: { reason: 'export' },
     })
@@ -65,7 +66,8 @@ describe('the checklist and the dashboard', () => {
       expect((await call('PUT', 'products/course', product)).status).toBeLessThan(300)
       return await readTodo()
     }
-    expect([await sell('active', true), await sell('draft', false)]).toEqual([null, null])
+    expect(await sell('active', true)).toBeNull()
+    expect(await sell('draft', false)).toBeNull()
     expect(await sell('active', false)).toMatch(/^Items that need no shipping.*All other countries.*EU/)
     for (const path of ['/admin', '/admin/tax'])
       expect((await clerk.get(path)).text).toContain('can be ordered from any country')
@@ -126,8 +128,10 @@ test('the form and the table keep two named taxes and a reason for no tax', asyn
     parts: [{ rate: '5' }, { name: 'RST', skipsShipping: true }],
   })
   const paths = [...(await ratePaths('/admin/tax/CA')), ...(await ratePaths('/admin/tax/CH')), table]
-  for (const path of paths)
-    expect([(await fill(path, {})).status, settings().taxRates]).toEqual([303, taxRates])
+  for (const path of paths) {
+    expect((await fill(path, {})).status).toBe(303)
+    expect(settings().taxRates).toEqual(taxRates)
+  }
 })
 
 describe('a table from WooCommerce', () => {
@@ -160,7 +164,8 @@ describe('a table from WooCommerce', () => {
     const [type, body] = [encoded.headers.get('content-type')!, await encoded.text()]
     expect(body.length).toBeGreaterThan(jsonSizeBytesMax)
     const { status } = await fetchFrom(app, '/admin/tax/import', { headers: clerk.headers(), type, body })
-    expect([status, settings().postalRates?.countries]).toEqual([303, ['US']])
+    expect(status).toBe(303)
+    expect(settings().postalRates?.countries).toEqual(['US'])
   })
 
   test('has ranges, wildcards, cities, compound taxes and lost zeros', async () => {
@@ -199,10 +204,8 @@ describe('a table from WooCommerce', () => {
     [['DE,,,,60,A,1,0,0,', 'DE,,,,60,B,2,0,0,'], 'Line 1, rate'],
   ] as const)('%j changes nothing: %s', async ([lines, message]) => {
     const { importRates, settings } = await openShop()
-    expect([(await importRates(...lines)).text, settings().taxRates]).toEqual([
-      expect.stringContaining(message),
-      [],
-    ])
+    expect((await importRates(...lines)).text).toEqual(expect.stringContaining(message))
+    expect(settings().taxRates).toEqual([])
   })
 
   test(
@@ -233,7 +236,8 @@ describe('a table from WooCommerce', () => {
       ])
       expect((await clerk.get(`/admin/tax/US?q=${zip(20_500)}`)).text).toContain('County 20500')
       await clerk.post('/admin/tax/import/delete', {})
-      expect([findZip(zip(0)), settings().postalRates]).toEqual([undefined, null])
+      expect(findZip(zip(0))).toBeUndefined()
+      expect(settings().postalRates).toBeNull()
     },
   )
 })

@@ -35,7 +35,8 @@ test('a redirect matches all spellings of its path, passes the query on, and is 
   expect(await visitAll(expected)).toEqual(expected)
   expect((await fetchFrom(app, '/chain')).headers.get('cache-control')).toBe('no-store')
   await add('/products/lamp', '/products/shirt')
-  expect([await visit('/products/lamp'), await visit('/products/Lamp/')]).toEqual([200, '/products/lamp'])
+  expect(await visit('/products/lamp')).toBe(200)
+  expect(await visit('/products/Lamp/')).toBe('/products/lamp')
   await send('DELETE', 'products/lamp')
   expect(await visit('/products/lamp')).toBe('/products/shirt')
   await send('PUT', 'products/lamp', lamp)
@@ -63,7 +64,9 @@ test('loops and unsafe URLs are refused, and a loop through a standard URL is a 
   expect(await list()).toEqual(['/a /b'])
   await add('/products/x', '/product/y')
   await add('/products/y', '/product/x')
-  expect([await visit('/products/x'), await visit('/product/x'), await visit('/a')]).toEqual([404, 404, '/b'])
+  expect(await visit('/products/x')).toBe(404)
+  expect(await visit('/product/x')).toBe(404)
+  expect(await visit('/a')).toBe('/b')
 })
 
 test('staff list, search, edit and delete redirects, and only a manager leads to another site', async () => {
@@ -71,14 +74,13 @@ test('staff list, search, edit and delete redirects, and only a manager leads to
   const { add, send, list } = createMover(app)
   const { client } = await hire(app, 'Cat', 'catalog')
   const refused = await client.post('/admin/redirects/new', { path: '/x', target: 'https://evil.example' })
-  expect([refused.status, refused.text]).toEqual([403, expect.stringContaining('Only an owner or a manager')])
+  expect(refused.status).toBe(403)
+  expect(refused.text).toEqual(expect.stringContaining('Only an owner or a manager'))
   await client.post('/admin/redirects/new', { path: '/one', target: '/products' })
   const { json, headers } = await add('/two', '/products/lamp')
   const { next } = (await send('GET', 'redirects?limit=1')).json
-  expect([await list(`?cursor=${String(next)}`), await list('?q=LAMP')]).toEqual([
-    ['/two /products/lamp'],
-    ['/two /products/lamp'],
-  ])
+  expect(await list(`?cursor=${String(next)}`)).toEqual(['/two /products/lamp'])
+  expect(await list('?q=LAMP')).toEqual(['/two /products/lamp'])
   const href = `/admin/redirects/${String(json['id'])}`
   const form = readFormFields((await client.get(href)).text, 'settings-form')
   await client.post(href, { ...form, target: '/cart' })
@@ -116,15 +118,14 @@ test('a new handle keeps the variants, stock and collections, by form, API and i
     (await clerk.post('/admin/products/Lämp', { ...form, handle: 'light' })).headers.get('location'),
   ).toBe('/admin/products/light?saved=true')
   const line = '{"handle":"lantern","previousHandle":"light"}\n'
-  expect([
-    (await load(line, 'application/jsonl')).json['updated'],
-    (await load(line, 'application/jsonl')).json['unchanged'],
-  ]).toEqual([1, 1])
+  expect((await load(line, 'application/jsonl')).json['updated']).toBe(1)
+  expect((await load(line, 'application/jsonl')).json['unchanged']).toBe(1)
   expect(await visit(`/products/lamp?variant=${id}`)).toBe(`/products/lantern?variant=${id}`)
   expect(app.node.collections.find('sale')?.products).toEqual(['lantern', 'shirt'])
   expect(await app.node.stock.getLevels([id])).toMatchObject([{ level: { quantity: 4 } }])
   await send('PATCH', 'products/lantern', { handle: 'lamp' })
-  expect([await visit('/product/lämp/'), (await list()).length]).toEqual(['/products/lamp', 3])
+  expect(await visit('/product/lämp/')).toBe('/products/lamp')
+  expect((await list()).length).toBe(3)
 })
 
 test('a collection’s or a page’s new handle leaves a redirect, and the settings follow it', async () => {
@@ -147,10 +148,8 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
   await putPages(['new', 'New'], ['legal', 'Imprint'])
   await putPages(['unrelated', 'Unrelated'], ['legal', 'Imprint'])
   expect(await list()).toEqual(['/collections/sale /collections/offers', '/pages/a /pages/legal'])
-  expect([await visit('/collections/sale/red'), app.node.content.findLegalPage('imprint')?.name]).toEqual([
-    '/collections/offers/red',
-    'legal',
-  ])
+  expect(await visit('/collections/sale/red')).toBe('/collections/offers/red')
+  expect(app.node.content.findLegalPage('imprint')?.name).toBe('legal')
   const clerk = await AdminClient.at(app)
   for (const [path, field] of [
     ['/admin/pages/legal', 'name'],
@@ -160,10 +159,8 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
       ...readFormFields((await clerk.get(path)).text, 'settings-form'),
       [field]: 'last',
     })
-  expect([await visit('/pages/a'), await visit('/collections/sale')]).toEqual([
-    '/pages/last',
-    '/collections/last',
-  ])
+  expect(await visit('/pages/a')).toBe('/pages/last')
+  expect(await visit('/collections/sale')).toBe('/collections/last')
   expect(await visit('/de/collections/sale/red+blue?page=2')).toBe('/collections/last/red+blue?page=2')
   await send('DELETE', 'collections/last')
   await send('POST', 'redirects', { path: '/collections/last', target: '/products/lamp' })
@@ -224,13 +221,12 @@ test('files of redirects import like their dry runs, and an export imports again
   const shopify =
     'Redirect from,Redirect to\n/a,/b\n/b,/a\n/A/,/c\n/x,ftp://x\n"/q?a=1,2",https://other.example/\n'
   const { diff, ...preview } = await load(shopify, '?dryRun=true')
-  expect([await list(), diff?.length]).toEqual([[], 2])
+  expect(await list()).toEqual([])
+  expect(diff?.length).toBe(2)
   expect(await load(shopify)).toEqual(preview)
-  expect([preview.kind, preview.created, preview.rejected.map(({ line }) => line)]).toEqual([
-    'redirects',
-    2,
-    [3, 4, 5],
-  ])
+  expect(preview.kind).toBe('redirects')
+  expect(preview.created).toBe(2)
+  expect(preview.rejected.map(({ line }) => line)).toEqual([3, 4, 5])
   const plugin = `source,target,regex,code,type,hits,title,status
 "/a/","/new/",0,302,"url",7,"","active"
 "/blog/(.*)","/news/$1",1,301,"url",0,"","active"
@@ -243,7 +239,8 @@ test('files of redirects import like their dry runs, and an export imports again
     ignoredColumns: ['type', 'hits'],
   })
   const many = Array.from({ length: 1_100 }, (_, at) => `/old/${at},/new/${at},0,301\n`).join('')
-  expect([(await load(many)).created, await list('?q=/new/999')]).toEqual([1_100, ['/old/999 /new/999']])
+  expect((await load(many)).created).toBe(1_100)
+  expect(await list('?q=/new/999')).toEqual(['/old/999 /new/999'])
   expect(await load((await send('GET', 'redirects/export')).text)).toMatchObject({
     unchanged: 1_102,
     rejected: [],
@@ -289,5 +286,6 @@ test('scanners can neither grow the list of broken links nor evict a link that p
   expect(await brokenLinks.list()).toHaveLength(1 + pathsPerVisitorMax)
   for (let at = 0; at < 5_000; at += 1) brokenLinks.count(`/bot-${at % 2_500}`, `bot ${at % 2_500}`)
   const links = await brokenLinks.list()
-  expect([links.length, links[0]?.path]).toEqual([1_001, '/real'])
+  expect(links.length).toBe(1_001)
+  expect(links[0]?.path).toBe('/real')
 })

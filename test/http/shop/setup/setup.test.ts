@@ -143,8 +143,10 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   const { app, cluster, clerk, send, read, listOpen } = await openAdmin()
   const isShown = async () => (await clerk.get('/admin')).text.includes('Get ready to sell')
   expect(await listOpen()).toEqual(steps)
-  for (const { path } of (await read()).steps)
-    expect([path, (await clerk.get(path)).status]).toEqual([path, 200])
+  for (const { path } of (await read()).steps) {
+    expect(path).toEqual(path)
+    expect((await clerk.get(path)).status).toBe(200)
+  }
   await send('PUT', 'products/draft', { ...product, status: 'draft' })
   expect(await listOpen()).toEqual(steps)
   await send('PUT', 'products/own', product)

@@ -42,7 +42,8 @@ test('only shared pages allow the origins and scripts of their snippets', async 
     expect(headers.get('content-security-policy')).toEqual(strictPolicy)
     expect(text).not.toContain(`${origin}/t.js`)
     expect(headers.get('cross-origin-opener-policy')).toBe('same-origin')
-    expect([path, headers.get('referrer-policy')]).toEqual([path, 'origin'])
+    expect(path).toEqual(path)
+    expect(headers.get('referrer-policy')).toBe('origin')
   }
 })
 
@@ -141,7 +142,8 @@ test('an owner adds, edits and deletes a snippet, and the audit log has each cha
   const clerk = await AdminClient.at(app)
   const fields = { name: 'new', placement: 'head', purpose: 'analytics', html: tracker.html, isEnabled: 'on' }
   const refused = await clerk.post('/admin/snippets/new', { ...fields, origins: 'https://*.a.example' })
-  expect([refused.status, refused.text]).toEqual([400, expect.stringContaining('is not an origin')])
+  expect(refused.status).toBe(400)
+  expect(refused.text).toEqual(expect.stringContaining('is not an origin'))
   await clerk.post('/admin/snippets/new', fields)
   const list = (await clerk.get('/admin/snippets')).text
   expect(list).toContain(`not allowed yet: ${origin}`)

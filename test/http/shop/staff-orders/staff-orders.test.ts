@@ -131,7 +131,8 @@ test('the form needs an address only for a parcel, confirms the shown total, and
   }
   for (const _ of [1, 2]) expect((await clerk.post(editPath, edit)).status).toBe(303)
   const late = await clerk.post(editPath, { ...edit, 'quantity-0': '3' })
-  expect([late.status, readFormFields(late.text, 'draft')['quantity-0']]).toEqual([409, '2'])
+  expect(late.status).toBe(409)
+  expect(readFormFields(late.text, 'draft')['quantity-0']).toBe('2')
 })
 
 test('an erased guest’s parcel can’t be exchanged, because the new order would have no address', async () => {
@@ -145,5 +146,6 @@ test('an erased guest’s parcel can’t be exchanged, because the new order wou
   const exchange = { returns: [{ line: 0, quantity: 1 }], lines }
   const { status } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'b' })
   const page = await (await AdminClient.at(app)).get(`/admin/orders/${id}/exchange`)
-  expect([status, page.status]).toEqual([409, 409])
+  expect(status).toBe(409)
+  expect(page.status).toBe(409)
 })

@@ -114,9 +114,8 @@ test('a session is no key, expires, and ends with the admin token, which a stale
     ).toBe(303)
 
   const stale = vi.spyOn(app.node.records, 'isCurrent').mockReturnValue(false)
-  expect([(await client.get('/admin/stock')).status, (await logIn(app, 'Ada')).response.status]).toEqual([
-    503, 503,
-  ])
+  expect((await client.get('/admin/stock')).status).toBe(503)
+  expect((await logIn(app, 'Ada')).response.status).toBe(503)
   expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
   stale.mockRestore()
   app.app.setAdminToken('another-token-of-the-administrator')

@@ -22,7 +22,8 @@ test('only edits are saved, and an order that was placed meanwhile is never over
   await placeGuestOrder(app, 'Ada')
   expect((await clerk.post(path, { ...seen, 'oversell.0': 'on', 'quantity.2': '3' })).status).toBe(303)
   const conflict = await clerk.post(path, { ...seen, 'quantity.0': '20', 'quantity.3': '4' })
-  expect([conflict.status, await listQuantities(app)]).toEqual([412, [998, 0, 3, null]])
+  expect(conflict.status).toBe(412)
+  expect(await listQuantities(app)).toEqual([998, 0, 3, null])
   expect(conflict.text).toMatch(/id="error-0"\s*>The quantity changed from 1000 to 998/)
   const { 'tracked.1': _tracked, ...again } = readFields(conflict)
   expect((await clerk.post(path, again)).status).toBe(303)
@@ -41,7 +42,8 @@ test('an invalid quantity saves nothing, and keeps what was typed', async () => 
   ]) {
     const typed = { 'quantity.0': '5', ...edit }
     const response = await clerk.post(path, { ...fields, ...typed })
-    expect([response.status, response.text.match(/id="error-\d"/g)]).toEqual([400, ['id="error-1"']])
+    expect(response.status).toBe(400)
+    expect(response.text.match(/id="error-\d"/g)).toEqual(['id="error-1"'])
     expect(readFields(response)).toMatchObject(typed)
   }
   expect(await listQuantities(app)).toEqual([null, null, null, null])

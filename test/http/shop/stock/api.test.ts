@@ -125,7 +125,8 @@ test('every list has each of its variants once, with any page size', async () =>
         if (json['next'] === null) break
         cursor = `&cursor=${String(json['next'])}`
       }
-      expect([query, found.join(' ')]).toEqual([query, skus])
+      expect(query).toEqual(query)
+      expect(found.join(' ')).toEqual(skus)
     }
   expect((await get(app, 'stock?cursor=v.AA')).status).toBe(400)
 })

@@ -64,10 +64,8 @@ test('a product can be sent back with its ETag, whatever sells out and whatever 
     headers: { ...asAdmin, 'if-match': headers.get('etag')! },
     json,
   })
-  expect([back.json['catalogVersion'], listAvailable(back.text)]).toEqual([
-    json['catalogVersion'],
-    'false,false',
-  ])
+  expect(back.json['catalogVersion']).toEqual(json['catalogVersion'])
+  expect(listAvailable(back.text)).toBe('false,false')
   expect((await fetchFrom(app, '/api/suggestions?q=linen')).json['products']).toMatchObject([
     { available: false },
   ])

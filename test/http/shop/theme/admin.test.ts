@@ -24,8 +24,11 @@ test('saving an untouched form changes nothing', async () => {
   const expectUnchanged = async (): Promise<void> => {
     const { theme } = await readDraft(app)
     const sections = theme!['home']!.map(({ id }) => `/admin/home/sections/${String(id)}`)
-    for (const path of [...paths, ...sections])
-      expect([path, (await submit(path)).status, (await readDraft(app))['changes']]).toEqual([path, 303, []])
+    for (const path of [...paths, ...sections]) {
+      expect(path).toEqual(path)
+      expect((await submit(path)).status).toBe(303)
+      expect((await readDraft(app))['changes']).toEqual([])
+    }
   }
   await expectUnchanged()
   await put(app, 'collections/picks', { title: 'Picks' })

@@ -200,7 +200,8 @@ test('sections and links follow a changed handle', async () => {
   })
   await app.node.collections.put('picks', (current) => ({ ...current!, handle: 'best' }))
   const draft = await read(app, 'theme/draft')
-  expect([draft['warnings'], JSON.stringify(draft).match(/picks|"about"/)]).toEqual([[], null])
+  expect(draft['warnings']).toEqual([])
+  expect(JSON.stringify(draft).match(/picks|"about"/)).toBeNull()
 })
 
 test('what only a later release can read is skipped, and the rest survives a change', async () => {
@@ -246,7 +247,8 @@ test('a draft that is too large for the published theme publishes none of its pa
   const sections = Array.from({ length: 20 }, () => ({ type: 'text', text: 'a'.repeat(10_000) }))
   await publishTheme(app, { pages: ['a', 'b', 'c', 'd'].map((name) => ({ name, sections })) })
   await patchDraft(app, { home: sections, accent: '#123456' })
-  expect([(await publish(app, asAdmin)).status, await read(app, 'shop')]).toEqual([413, {}])
+  expect((await publish(app, asAdmin)).status).toBe(413)
+  expect(await read(app, 'shop')).toEqual({})
 })
 
 test('a welcome that needs too many sections is refused, and the home page stays', async () => {

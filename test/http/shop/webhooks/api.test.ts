@@ -104,7 +104,8 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   const page = '/admin/webhooks'
   expect((await clerk.get(page)).text).toContain('New webhook')
   const wrong = await clerk.post(page, { name: 'Books!', url: receiver.url })
-  expect([wrong.status, wrong.text]).toEqual([400, expect.stringContaining('lowercase letters')])
+  expect(wrong.status).toBe(400)
+  expect(wrong.text).toEqual(expect.stringContaining('lowercase letters'))
   const form = {
     name: 'books',
     url: receiver.url,
@@ -125,15 +126,14 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
     'account.password-forgotten',
   ])
   const taken = await clerk.post(page, { ...form, url: 'https://other.example/', key: 'form-2' })
-  expect([taken.status, taken.text]).toEqual([
-    409,
-    expect.stringContaining('The webhook books already exists.'),
-  ])
+  expect(taken.status).toBe(409)
+  expect(taken.text).toEqual(expect.stringContaining('The webhook books already exists.'))
   expect(taken.text).toContain('value="form-2"')
   expect((await call(app, '/books')).json['url']).toBe(receiver.url)
   const typed = { url: 'https://books.example/#typed', 'event.product.updated': 'on' }
   const refused = await clerk.post(`${page}/books`, typed)
-  expect([refused.status, refused.text]).toEqual([400, expect.stringContaining(`value="${typed.url}"`)])
+  expect(refused.status).toBe(400)
+  expect(refused.text).toEqual(expect.stringContaining(`value="${typed.url}"`))
   expect(refused.text).toMatch(/name="event.product.updated" checked/)
   receiver.statusFor = () => 500
   const done = await clerk.post(`${page}/books/test`, {})
@@ -156,7 +156,8 @@ test('a URL that delivery would reject is not saved, and its webhook can still b
   const refused = await call(app, '/new', { method: 'PUT', json: { url } })
   expect(refused.json).toMatchObject({ status: 400, errors: [{ path: 'url' }] })
   const page = await (await AdminClient.at(app)).post('/admin/webhooks', { name: 'new', url, key: 'k' })
-  expect([page.status, page.text]).toEqual([400, expect.stringContaining('it has a private address')])
+  expect(page.status).toBe(400)
+  expect(page.text).toEqual(expect.stringContaining('it has a private address'))
   expect((await call(app, '/new')).status).toBe(404)
   expect((await call(app, '/old', { method: 'PUT', json: { url, enabled: false } })).status).toBe(200)
 })

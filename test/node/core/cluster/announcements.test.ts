@@ -57,13 +57,12 @@ test('the announced primary expires, but the announced voters stay until replace
     announcer,
     clock: new SimClock(scheduler),
   } as unknown as ConstructorParameters<typeof PrimaryTracker>[0])
-  expect([primaryTracker.primary(), primaryTracker.voters()]).toEqual([{ id: 'a', term: 3 }, ['a', 'b', 'c']])
+  expect(primaryTracker.primary()).toEqual({ id: 'a', term: 3 })
+  expect(primaryTracker.voters()).toEqual(['a', 'b', 'c'])
   await scheduler.runFor(60_000)
-  expect([primaryTracker.primary(), primaryTracker.voters(), primaryTracker.newestTerm()]).toEqual([
-    null,
-    ['a', 'b', 'c'],
-    3,
-  ])
+  expect(primaryTracker.primary()).toBeNull()
+  expect(primaryTracker.voters()).toEqual(['a', 'b', 'c'])
+  expect(primaryTracker.newestTerm()).toBe(3)
 })
 
 test('a delayed announcement does not override a newer one from the same primary', () => {
@@ -73,9 +72,11 @@ test('a delayed announcement does not override a newer one from the same primary
   expect(receive(3, 9, ['a', 'b', 'c'])).toBe('accept')
   expect(receive(3, 8, ['a'])).toBe('ignore')
   expect(announcer.lastReceived()?.voters).toEqual(['a', 'b', 'c'])
-  expect([receive(3, 9, ['a', 'b', 'c']), receive(4, 8, ['a', 'b'])]).toEqual(['accept', 'accept'])
+  expect(receive(3, 9, ['a', 'b', 'c'])).toBe('accept')
+  expect(receive(4, 8, ['a', 'b'])).toBe('accept')
   expect(announcer.lastReceived()?.voters).toEqual(['a', 'b'])
   expect(received).toEqual([9, 9, 8])
   // Accepting one absurd term would make every later announcement look stale.
-  expect([receive(2 ** 53 - 1, 9, ['b']), receive(5, 9, ['a'])]).toEqual(['reject', 'accept'])
+  expect(receive(2 ** 53 - 1, 9, ['b'])).toBe('reject')
+  expect(receive(5, 9, ['a'])).toBe('accept')
 })

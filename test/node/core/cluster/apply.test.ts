@@ -48,7 +48,8 @@ describe('members', () => {
     const version = shop.index
     const again = join(shop, 'n2')
     expect(again.result).toEqual(first.result)
-    expect([again.membersChanged, shop.shop.members.version()]).toEqual([undefined, version])
+    expect(again.membersChanged).toBeUndefined()
+    expect(shop.shop.members.version()).toEqual(version)
   })
 
   test('rejoining with a new address keeps the operator’s settings', () => {
@@ -104,7 +105,8 @@ describe('members', () => {
     const last = shop.run({ kind: 'member.update', id: id('idn1'), eligible: false })
     expect(last.result).toMatchObject({ ok: false, code: 'conflict' })
     expect(remove('idn2')).toEqual({ ok: true, value: { id: 'idn2' } })
-    expect([names(shop), shop.shop.members.version()]).toEqual([['n1=idn1'], shop.index])
+    expect(names(shop)).toEqual(['n1=idn1'])
+    expect(shop.shop.members.version()).toEqual(shop.index)
     expect(join(shop, 'n2').result).toMatchObject({ ok: false, code: 'forbidden' })
   })
 
@@ -166,7 +168,8 @@ test('a member’s weight survives its restart, and is reset when the operator s
   expect(weigh(0.5).membersChanged).toBe(true)
   expect(shareOf()).toBe(0.5)
   expect(digest() === before).toBe(false)
-  expect([weigh(0.5).membersChanged, shop.shop.members.all()[1]?.capacity]).toEqual([undefined, 1])
+  expect(weigh(0.5).membersChanged).toBeUndefined()
+  expect(shop.shop.members.all()[1]?.capacity).toBe(1)
   join(shop, 'n2', 'idn2', { p2p: 'elsewhere:1' })
   expect(shareOf()).toBe(0.5)
   shop.run({ kind: 'member.update', id: id('idn2'), draining: true })

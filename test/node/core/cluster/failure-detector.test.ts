@@ -126,5 +126,6 @@ test('heartbeats cost a node no more with 20 members than with 10', async () => 
     await view.scheduler.runFor(60_100)
     return view.published * members
   }
-  expect([await messagesAMinute(10), await messagesAMinute(20)]).toEqual([600, 600])
+  expect(await messagesAMinute(10)).toBe(600)
+  expect(await messagesAMinute(20)).toBe(600)
 })

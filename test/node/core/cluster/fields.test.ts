@@ -21,11 +21,10 @@ test('a module supplies and checks the fields that it lists', () => {
     () => ({ color: 'red' }),
     (received) => (received.color === 'red' ? null : 'not red'),
   )
-  expect([messages.collect(ping), messages.collect(pong)]).toEqual([{ color: 'red' }, {}])
-  expect([messages.check(ping, { color: 'red' }), messages.check(ping, { color: 'blue' })]).toEqual([
-    null,
-    'not red',
-  ])
+  expect(messages.collect(ping)).toEqual({ color: 'red' })
+  expect(messages.collect(pong)).toEqual({})
+  expect(messages.check(ping, { color: 'red' })).toBeNull()
+  expect(messages.check(ping, { color: 'blue' })).toBe('not red')
   expect(() => messages.provide(fields(ping, { size: z.int() }), () => ({ size: 1 }))).toThrow(
     'no module lists',
   )

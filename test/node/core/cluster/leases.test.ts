@@ -168,7 +168,9 @@ test('a member that comes back from a partition does not disturb a healthy prima
     )
     await cluster.runFor(2_000)
   }
-  expect([cluster.primary, getTerm(primary), getTerm(away)]).toEqual([primary, term, term])
+  expect(cluster.primary).toEqual(primary)
+  expect(getTerm(primary)).toEqual(term)
+  expect(getTerm(away)).toEqual(term)
 })
 
 test('a flapping link between primary and voters causes no election storm', async () => {

@@ -32,5 +32,6 @@ test('an ineligible primary and a draining voter do not pass leadership back and
   const { raft } = draining.parts.raftDriver
   const { term } = raft
   await cluster.runFor(5_000)
-  expect([cluster.primary, raft.term]).toEqual([draining, term])
+  expect(cluster.primary).toEqual(draining)
+  expect(raft.term).toEqual(term)
 })

@@ -108,7 +108,9 @@ test('a busy but responsive home server is waited for', async () => {
   const { user, home, app } = await shopper()
   cutFromReplicas(home, app)
   const { cart, acks } = await cluster.run(app.api.carts.change(user, lamp))
-  expect([cart.home.node, cart.epoch, acks]).toEqual([home.name, 1, 1])
+  expect(cart.home.node).toEqual(home.name)
+  expect(cart.epoch).toBe(1)
+  expect(acks).toBe(1)
 })
 
 test('a home server whose catalog is older than what the shopper saw is replaced', async () => {

@@ -69,7 +69,8 @@ test('a guest who never uses a cart costs no message and no disk write', async (
   cluster.sent.length = 0
   const session = await cluster.run(createGuest(at))
   await cluster.runFor(1_000)
-  expect([session.home, countSent('home-lookup', 'home-assume')]).toEqual(['n4', 0])
+  expect(session.home).toBe('n4')
+  expect(countSent('home-lookup', 'home-assume')).toBe(0)
   expect(cluster.up.flatMap(({ stores }) => stores.local.assignments.get(session.user) ?? [])).toEqual([])
   await cluster.add(session.user, at)
   expect(at.stores.local.assignments.get(session.user)?.assignment).toEqual({ epoch: 1, home: at.id })
@@ -104,10 +105,8 @@ describe('an assignment that is only in memory', () => {
     expect(home.stores.local.assignments.get(session.user)).toBeNull()
     await cluster.run(home.parts.carts.erase(session.user))
     await cluster.runFor(1_000)
-    expect([
-      home.stores.local.assignments.get(session.user),
-      home.parts.homes.assignment(session.user),
-    ]).toEqual([null, null])
+    expect(home.stores.local.assignments.get(session.user)).toBeNull()
+    expect(home.parts.homes.assignment(session.user)).toBeNull()
   })
 })
 
@@ -144,7 +143,8 @@ test('an account moves to the zone of a login only if it has been idle', async (
   const { user, assignment } = await cluster.run(first.api.users.register(credentials))
   await cluster.add(user.id, first)
   const logIn = async () => (await cluster.run(second.api.users.logIn(credentials))).assignment.home.node
-  expect([assignment.home.node, await logIn()]).toEqual(['n1', 'n1'])
+  expect(assignment.home.node).toBe('n1')
+  expect(await logIn()).toBe('n1')
   await cluster.runFor(6_000)
   expect(await logIn()).toBe('n2')
   expect(await cluster.run(second.api.carts.view(user.id))).toMatchObject({ complete: true, total: 1_000 })
@@ -192,7 +192,8 @@ test('a draining node neither reads nor moves its idle users, and they lose noth
   const pages = page.mock.calls.length
   page.mockRestore()
   expect(leaving.parts.homes.drained()).toBe(true)
-  expect([leaving.parts.failureDetector.get(leaving.id)?.users, pages]).toEqual([0, 0])
+  expect(leaving.parts.failureDetector.get(leaving.id)?.users).toBe(0)
+  expect(pages).toBe(0)
   expect(cluster.totals().get('migrations_total') ?? 0).toBe(0)
   leaving.kill()
   expect(await cluster.run(read(session, cluster.host('n1')))).toMatchObject({ complete: true, total: 1_000 })

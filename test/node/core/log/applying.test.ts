@@ -139,7 +139,8 @@ describe('an entry that a replay cannot apply', () => {
       { ok: true },
     ])
     expect(stores.shop.accounts.get(user)).toEqual(account)
-    expect([stores.shop.versions.current().version, stores.shop.applied().index]).toEqual([2, 4])
+    expect(stores.shop.versions.current().version).toBe(2)
+    expect(stores.shop.applied().index).toBe(4)
     expect(errors).toHaveLength(1)
   })
 
@@ -147,7 +148,8 @@ describe('an entry that a replay cannot apply', () => {
     const { stores, errors, apply } = createFixture()
     const nameless = JSON.stringify({ v: 1, body: catalogChange('lamp') })
     apply([encodeEntry('begin', begin), '{"v":', '7', nameless, encodeEntry('good', catalogChange('chair'))])
-    expect([stores.shop.versions.current().version, stores.shop.applied().index]).toEqual([1, 5])
+    expect(stores.shop.versions.current().version).toBe(1)
+    expect(stores.shop.applied().index).toBe(5)
     expect(errors).toHaveLength(3)
   })
 
@@ -189,7 +191,8 @@ test('a storage error does not reject the command: the entry is applied after a 
   const lamp = encodeEntry('lamp', catalogChange('lamp'))
   expect(() => apply([lamp], failing(stores, 'products', failure))).toThrow(failure)
   expect(() => apply([])).toThrow(failure)
-  expect([stores.shop.applied().index, stores.log.lastIndex()]).toEqual([1, 2])
+  expect(stores.shop.applied().index).toBe(1)
+  expect(stores.log.lastIndex()).toBe(2)
   expect(stores.shop.results.get('lamp' as CommandId)).toBeNull()
 })
 

@@ -95,7 +95,8 @@ test('a single node that needs the damaged entry halts, and says why', async () 
   host.start()
   await cluster.runFor(10_000)
   expect(host.api.cluster.ready().reason).toMatch(/log entry \d+ is damaged/)
-  expect([cluster.primary, host.api.catalog.version()]).toEqual([null, 0])
+  expect(cluster.primary).toBeNull()
+  expect(host.api.catalog.version()).toBe(0)
 })
 
 test.for(['term = term + 1', `kind = 'noop'`, '"index" = "index" + 1000'])(

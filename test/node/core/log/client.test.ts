@@ -140,7 +140,8 @@ test.for([
 ])('a read whose attempts take $delaysMs ms ends with $value', async ({ delaysMs, value, tookMs }) => {
   const { log, scheduler } = client(delaysMs.map((afterMs, at) => ({ afterMs, value: `attempt ${at}` })))
   const reading = log.query(textQuery, {}).catch((error: SoukError) => error.code)
-  expect([await scheduler.settle(reading, 5_000), scheduler.nowMs]).toEqual([value, tookMs])
+  expect(await scheduler.settle(reading, 5_000)).toEqual(value)
+  expect(scheduler.nowMs).toEqual(tookMs)
 })
 
 test('a read abandons an unresponsive primary as soon as a new one is known', async () => {

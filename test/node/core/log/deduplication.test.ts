@@ -54,7 +54,8 @@ describe('a change with an idempotency key', () => {
     shop.run(priced(6_000), 'product:second')
     later(shop, 23 * hourMs)
     const again = shop.run(priced(5_000), 'product:first')
-    expect([again.result, again.version]).toEqual([first.result, undefined])
+    expect(again.result).toEqual(first.result)
+    expect(again.version).toBeUndefined()
     expect(getPrice(shop)).toBe(6_000)
   })
 
@@ -101,7 +102,8 @@ describe('a change with an idempotency key', () => {
       )
     })
     expect(refused.result).toMatchObject({ ok: false, code: 'overloaded' })
-    expect([getPrice(shop), shop.shop.results.get('product:first' as CommandId)]).toEqual([1_000, null])
+    expect(getPrice(shop)).toBe(1_000)
+    expect(shop.shop.results.get('product:first' as CommandId)).toBeNull()
   })
 })
 

@@ -202,7 +202,8 @@ describe('the disk under a follower’s log is full', () => {
     // It still acknowledges heartbeats, which confirm the lease and reads.
     expect([...kinds].sort()).toEqual(['heartbeat-reply'])
     expect(follower.stores.log.lastIndex()).toBe(lastIndex)
-    expect([cluster.primary(), primary.raftDriver.raft.term]).toEqual([primary, term])
+    expect(cluster.primary()).toEqual(primary)
+    expect(primary.raftDriver.raft.term).toEqual(term)
     follower.log = 'fine'
     await cluster.until('the log caught up', () => follower.commands().length === 30)
     expect(primary.raftDriver.raft.term).toBe(term)
@@ -236,7 +237,8 @@ describe('the disk under a follower’s log is full', () => {
     primary.isCut = true
     const before = full.raftDriver.raft.term
     await cluster.scheduler.runFor(8_000)
-    expect([full.raftDriver.raft.term, full.stores.log.hardState().term]).toEqual([before, before])
+    expect(full.raftDriver.raft.term).toEqual(before)
+    expect(full.stores.log.hardState().term).toEqual(before)
     expect(cluster.primary()).toBeNull()
     // Pre-vote keeps the others from raising their terms while they cannot win.
     expect(other.raftDriver.raft.term).toBe(before)

@@ -102,7 +102,9 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     stores.log.compact(2, 1, config)
     for (let life = 1; life <= 2; life += 1) {
       const { log } = stores
-      expect([log.snapshotIndex(), log.snapshotTerm(), log.lastIndex()]).toEqual([2, 1, 4])
+      expect(log.snapshotIndex()).toBe(2)
+      expect(log.snapshotTerm()).toBe(1)
+      expect(log.lastIndex()).toBe(4)
       expect(log.snapshotConfig()).toEqual(config)
       expect([1, 2, 3].map((index) => log.termAt(index))).toEqual([undefined, 1, 2])
       expect(log.entries(1, 4, 1_000).map((one) => one.index)).toEqual([3, 4])
@@ -113,7 +115,9 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     expect(() => stores.log.persist({ ...noWrite, truncateFrom: 2 })).toThrow(InvariantError)
     stores.log.resetTo(9, 4, config)
     stores = backend.reopen(stores)
-    expect([stores.log.snapshotIndex(), stores.log.lastIndex(), stores.log.termAt(9)]).toEqual([9, 9, 4])
+    expect(stores.log.snapshotIndex()).toBe(9)
+    expect(stores.log.lastIndex()).toBe(9)
+    expect(stores.log.termAt(9)).toBe(4)
     // The snapshot is this node's first evidence of term 4, so it has not voted in it.
     expect(stores.log.hardState()).toEqual({ term: 4, vote: null })
     stores.log.persist({ ...noWrite, append: [entry(10, 4)] })
@@ -133,7 +137,9 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
       return run(sql, ...values)
     }
     expect(() => log.resetTo(9, 2, config)).toThrow('no space')
-    expect([log.snapshotIndex(), log.lastIndex(), log.hardState().term]).toEqual([0, 2, 0])
+    expect(log.snapshotIndex()).toBe(0)
+    expect(log.lastIndex()).toBe(2)
+    expect(log.hardState().term).toBe(0)
   })
 
   test('serves entries that are no longer in memory', () => {
@@ -211,7 +217,8 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     local.carts.put(cartRow(user))
     expect(local.carts.content(user)).toMatchObject({ edits: [], hash: 'h1' })
     local.carts.delete(user)
-    expect([local.carts.head(user), local.carts.count()]).toEqual([null, 2])
+    expect(local.carts.head(user)).toBeNull()
+    expect(local.carts.count()).toBe(2)
   })
 
   test('keeps its counts correct after a rollback', () => {
@@ -251,9 +258,8 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     local.assignments.put(row(user, 2, 'm2'))
     local.assignments.put(row(users[1] ?? user, 1, 'm2'))
     expect(local.assignments.get(user)).toEqual(row(user, 2, 'm2'))
-    expect([local.assignments.count('m1' as MemberId), local.assignments.count('m2' as MemberId)]).toEqual([
-      0, 2,
-    ])
+    expect(local.assignments.count('m1' as MemberId)).toBe(0)
+    expect(local.assignments.count('m2' as MemberId)).toBe(2)
     expect(local.assignments.page(user, 10).map((session) => session.user)).toEqual([users[1]])
     local.assignments.delete(user)
     expect(local.assignments.get(user)).toBeNull()
@@ -318,14 +324,11 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     expect(local.outbox.get(orderId(1))).toEqual(row)
     local.outbox.delete(orderId(1))
     expect(local.outbox.get(orderId(1))).toBeNull()
-    expect([
-      local.revocations.listUncommitted('', 5),
-      local.revocations.listUncommitted('', 1),
-      local.revocations.listUncommitted(t2.id, 5),
-    ]).toEqual([[t2, t3], [t2], [t3]])
-    expect([local.revocations.dropRevokedBefore(25, 1), local.revocations.dropRevokedBefore(25, 9)]).toEqual([
-      1, 1,
-    ])
+    expect(local.revocations.listUncommitted('', 5)).toEqual([t2, t3])
+    expect(local.revocations.listUncommitted('', 1)).toEqual([t2])
+    expect(local.revocations.listUncommitted(t2.id, 5)).toEqual([t3])
+    expect(local.revocations.dropRevokedBefore(25, 1)).toBe(1)
+    expect(local.revocations.dropRevokedBefore(25, 9)).toBe(1)
     expect([t1, t2, t3].filter(({ id }) => local.revocations.has({ id, user, since: 0 }))).toEqual([t3])
     expect(local.sales.watermark()).toBe(12)
   })
@@ -344,10 +347,8 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     stores.local.reserve(10_000)
     expect(stores.local.writtenRows()).toBeGreaterThan(before)
     const { local } = backend.reopen(stores)
-    expect([local.carts.guestsBefore(20_003, 9), local.carts.guestsBefore(20_004, 1)]).toEqual([
-      [oldest, middle],
-      [oldest],
-    ])
+    expect(local.carts.guestsBefore(20_003, 9)).toEqual([oldest, middle])
+    expect(local.carts.guestsBefore(20_004, 1)).toEqual([oldest])
     expect(local.revocations.watermark()).toBe(9)
   })
 
@@ -361,11 +362,13 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
         throw new SoukError('conflict', 'no')
       })
     expect(failing).toThrow('no')
-    expect([local.carts.head(user), local.sales.watermark()]).toEqual([null, 1])
+    expect(local.carts.head(user)).toBeNull()
+    expect(local.sales.watermark()).toBe(1)
     local.transaction(() => {
       local.carts.put(cartRow(user))
       expect(() => local.transaction(() => failing())).toThrow('no')
     })
-    expect([local.carts.head(user)?.hash, local.sales.watermark()]).toEqual(['h1', 1])
+    expect(local.carts.head(user)?.hash).toBe('h1')
+    expect(local.sales.watermark()).toBe(1)
   })
 })

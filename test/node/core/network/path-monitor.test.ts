@@ -84,7 +84,8 @@ test('a lossy link gets few new dials, so that one of them can finish', async ()
     (sentMs) => (sentMs % 500 === 0 ? ['open', 1] : ['unknown', probeTimeoutMs]),
     'dial',
   )
-  expect([probes, healedMs.length]).toEqual([8, 4])
+  expect(probes).toBe(8)
+  expect(healedMs.length).toBe(4)
 })
 
 test('a member that is gone gets four probes a second for a minute, and then one', async () => {

@@ -46,10 +46,12 @@ describe('campaigning', () => {
     const solo = new Solo({ config })
     solo.receive('n2', heartbeat(1))
     solo.tick(19)
-    expect([solo.raft.primary, solo.raft.ticksUntilDue]).toEqual(['n2', 1])
+    expect(solo.raft.primary).toBe('n2')
+    expect(solo.raft.ticksUntilDue).toBe(1)
     solo.tick()
     // From then on no tick changes anything, so the node can sleep.
-    expect([solo.raft.primary, solo.raft.ticksUntilDue]).toEqual([null, Infinity])
+    expect(solo.raft.primary).toBeNull()
+    expect(solo.raft.ticksUntilDue).toEqual(Infinity)
     solo.receive('n2', heartbeat(1, 2))
     expect(solo.raft.primary).toBe('n2')
   })
@@ -198,7 +200,8 @@ describe('check quorum', () => {
       solo.receive('n2', { kind, term: 2, granted: true })
     expect(solo.raft.role).toBe('primary')
     solo.tick(20)
-    expect([solo.raft.role, solo.raft.ticksUntilDue]).toEqual(['follower', 10])
+    expect(solo.raft.role).toBe('follower')
+    expect(solo.raft.ticksUntilDue).toBe(10)
   })
 
   test('a primary stays while one of two followers replies', () => {

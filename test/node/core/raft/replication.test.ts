@@ -330,7 +330,8 @@ describe('snapshots', () => {
       { kind: 'message', from: memberId('n2'), message: append(3, 7, 3, [3, 3], 9) },
       { kind: 'snapshot-installed', index: 7, term: 3, config: three },
     )
-    expect([effects.append.map(({ index }) => index), effects.commitIndex]).toEqual([[8, 9], 9])
+    expect(effects.append.map(({ index }) => index)).toEqual([8, 9])
+    expect(effects.commitIndex).toBe(9)
     expect(solo.to('n2')).toMatchObject([{ ok: true, matchIndex: 9 }])
   })
 })

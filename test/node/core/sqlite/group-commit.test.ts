@@ -76,7 +76,8 @@ test('writes during an fsync share the next transaction, and resolve only once i
   endBurst()
   written.push(write('third'))
   endBurst()
-  expect([transactions, done]).toEqual([[['first']], []])
+  expect(transactions).toEqual([['first']])
+  expect(done).toEqual([])
   release()
   await written[0]
   endBurst()
@@ -107,7 +108,8 @@ test('writes of successive event loop iterations share a transaction, and wait f
     endTurn()
     return write
   })
-  expect([transactions, timers.size]).toEqual([[['a', 'b', 'c', 'd']], 0])
+  expect(transactions).toEqual([['a', 'b', 'c', 'd']])
+  expect(timers.size).toBe(0)
   await Promise.all(written)
 })
 

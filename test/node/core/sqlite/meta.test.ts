@@ -28,7 +28,8 @@ test('a transaction writes only the last value, and outside one the value is wri
   meta.transaction(() => {
     for (let count = 0; count < 5; count += 1) increment()
   })
-  expect([read(), connection.writtenRows() - rowsBefore]).toEqual([[5, 5], 1])
+  expect(read()).toEqual([5, 5])
+  expect(connection.writtenRows() - rowsBefore).toBe(1)
   increment()
   expect(read()).toEqual([6, 6])
 })

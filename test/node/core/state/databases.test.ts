@@ -119,7 +119,8 @@ describe('a new directory', () => {
       rmSync(join(copy, missing))
       writeFileSync(join(copy, 'creating'), '')
       const stores = openStores(copy, options())
-      expect([stores.log.incarnation().starts, stores.log.identity().clusterId]).toEqual([1, null])
+      expect(stores.log.incarnation().starts).toBe(1)
+      expect(stores.log.identity().clusterId).toBeNull()
       stores.close()
       expect(existsSync(join(copy, 'creating'))).toBe(false)
     }
@@ -157,10 +158,9 @@ describe('a damaged or missing', () => {
       damage(join(directory, 'shop.db'))
       const stores = openStores(directory, options())
       expect(stores.shopWasRebuilt, `${how}`).toBe(true)
-      expect(
-        [stores.shop.applied().index, stores.shop.versions.current().version, stores.shop.clusterId()],
-        `${how}`,
-      ).toEqual([0, 0, clusterId])
+      expect(stores.shop.applied().index, `${how}`).toBe(0)
+      expect(stores.shop.versions.current().version, `${how}`).toBe(0)
+      expect(stores.shop.clusterId(), `${how}`).toEqual(clusterId)
       expect(stores.local.sales.watermark()).toBe(5)
       stores.close()
       expect(existsSync(join(directory, 'shop.db.damaged-1')), `${how}`).toBe(how !== 'missing')
@@ -273,11 +273,9 @@ describe('a crash', () => {
       cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
       const copy = openStores(image, options())
       expect(copy.shop.versions.current()).toEqual(stores.shop.versions.current())
-      expect([copy.shop.applied().index, copy.log.lastIndex(), copy.log.hardState().term]).toEqual([
-        applying.index,
-        n,
-        n,
-      ])
+      expect(copy.shop.applied().index).toEqual(applying.index)
+      expect(copy.log.lastIndex()).toEqual(n)
+      expect(copy.log.hardState().term).toEqual(n)
       copy.close()
     }
     stores.close()
@@ -294,7 +292,8 @@ describe('a crash', () => {
       cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
     })
     const copy = openStores(image, options())
-    expect([copy.shop.currency.code(), copy.shop.versions.current()]).toEqual(['USD', before])
+    expect(copy.shop.currency.code()).toBe('USD')
+    expect(copy.shop.versions.current()).toEqual(before)
     copy.close()
     stores.close()
   })
@@ -335,10 +334,8 @@ describe('a crash', () => {
     const image = join(temporaryDirectory(), 'image')
     cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
     const copy = openStores(image, options())
-    expect([copy.shop.versions.current(), copy.shop.currency.code()]).toEqual([
-      source.shop.versions.current(),
-      'USD',
-    ])
+    expect(copy.shop.versions.current()).toEqual(source.shop.versions.current())
+    expect(copy.shop.currency.code()).toBe('USD')
     copy.close()
     stores.close()
   })

@@ -23,13 +23,10 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBacke
       { index: 3, user: otherUser },
       { index: 7, user },
     ])
-    expect([shop.accounts.loggedOutSince(3, 9).length, shop.accounts.loggedOutSince(0, 1).length]).toEqual([
-      1, 1,
-    ])
-    expect([shop.accounts.revokedSince(0, 9), shop.accounts.revokedSince(5, 9)]).toEqual([
-      [notice(5), notice(6)],
-      [notice(6)],
-    ])
+    expect(shop.accounts.loggedOutSince(3, 9).length).toBe(1)
+    expect(shop.accounts.loggedOutSince(0, 1).length).toBe(1)
+    expect(shop.accounts.revokedSince(0, 9)).toEqual([notice(5), notice(6)])
+    expect(shop.accounts.revokedSince(5, 9)).toEqual([notice(6)])
   })
 
   test('retains results for a day of cluster time, and a savepoint rolls back only its own', () => {
@@ -49,11 +46,13 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBacke
     const { shop } = backend.reopen(stores)
     expect(shop.clusterTimeMs()).toEqual(dayMs)
     expect(shop.results.hasDayCapacity(shop.clusterTimeMs())).toBe(true)
-    expect([shop.results.get(first), shop.results.get(second)]).toEqual([{ ok: true, value: 1 }, null])
+    expect(shop.results.get(first)).toEqual({ ok: true, value: 1 })
+    expect(shop.results.get(second)).toBeNull()
     shop.transaction((tables) => {
       tables.setClusterTimeMs(2 * dayMs)
       tables.results.putForDay(third, tables.clusterTimeMs(), { ok: true, value: 3 })
     })
-    expect([shop.results.get(first), shop.results.get(third)]).toEqual([null, { ok: true, value: 3 }])
+    expect(shop.results.get(first)).toBeNull()
+    expect(shop.results.get(third)).toEqual({ ok: true, value: 3 })
   })
 })

@@ -126,11 +126,9 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
     put(shop, one)
     expect([total({}), total({ category: 'lights' }), total(both)]).toEqual(before.map((count) => count + 1))
     put(shop, { ...one, status: 'draft' })
-    expect([total({}), total({ category: 'lights' }), total(both)]).toEqual([
-      before[0] + 1,
-      before[1] + 1,
-      before[2],
-    ])
+    expect(total({})).toEqual(before[0] + 1)
+    expect(total({ category: 'lights' })).toEqual(before[1] + 1)
+    expect(total(both)).toEqual(before[2])
     expect(() =>
       shop.transaction((tables) => {
         tables.products.delete(one.handle)
@@ -232,7 +230,8 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
       { name: 't79', count: 80 },
       { name: 't78', count: 79 },
     ])
-    expect([names.length, names.at(-1)]).toEqual([51, { name: 't03', count: 4 }])
+    expect(names.length).toBe(51)
+    expect(names.at(-1)).toEqual({ name: 't03', count: 4 })
     expect(shop.facets.compute({ sort: 'title', limit: 1, tag: 'x' }).tag.at(-1)).toEqual({
       name: 'x',
       count: 0,
@@ -385,7 +384,8 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) 
     put(shop, ...products)
     expect(search(shop, 'tent')).toEqual(['c'])
     put(shop, product('c', 2, { title: 'Hammock' }))
-    expect([search(shop, 'tent'), search(shop, 'hammock')]).toEqual([[], ['c']])
+    expect(search(shop, 'tent')).toEqual([])
+    expect(search(shop, 'hammock')).toEqual(['c'])
     shop.transaction((tables) => tables.products.delete(handle('c')))
     expect(search(shop, 'hammock')).toEqual([])
   })

@@ -33,7 +33,8 @@ test('a catalog snapshot that takes longer than the request timeout is created o
   const begun = delaySnapshots(from, 50_000)
   const before = installed(to)
   await cluster.run(to.parts.snapshots.pullCatalog(from.id))
-  expect([begun, installed(to)]).toEqual([['catalog'], before + 1])
+  expect(begun).toEqual(['catalog'])
+  expect(installed(to)).toEqual(before + 1)
 })
 
 test('the removal of a voter names the member that it waits for, until that has its snapshot', async () => {

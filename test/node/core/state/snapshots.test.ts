@@ -76,7 +76,8 @@ function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBacken
     await copySnapshot(from.stores.shop, to.shop, 'full')
     to = toBackend.reopen(to)
     expect(to.shop.applied()).toEqual(from.stores.shop.applied())
-    expect([to.shop.replicationMode(), to.shop.clusterId()]).toEqual(['log', from.stores.shop.clusterId()])
+    expect(to.shop.replicationMode()).toBe('log')
+    expect(to.shop.clusterId()).toEqual(from.stores.shop.clusterId())
     const next = new TestStateMachine(to.shop)
     for (const one of [from.applying, next]) {
       one.change(replace('table'), remove('chair'))
@@ -93,7 +94,8 @@ function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBacken
   test('catalog: products and members, no trace of orders and accounts', async () => {
     const from = busyShop(makeFrom())
     const source = await from.stores.shop.snapshot('catalog')
-    expect([source.catalog, source.membersVersion]).toEqual([from.stores.shop.versions.current(), 1])
+    expect(source.catalog).toEqual(from.stores.shop.versions.current())
+    expect(source.membersVersion).toBe(1)
     expect(source.applied.index).toBe(0)
     // Decompress the snapshot before searching it for text.
     const bytes = Buffer.concat([
@@ -107,12 +109,11 @@ function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBacken
     await copySnapshot(from.stores.shop, to.shop, 'catalog')
     expect(to.shop.versions.current()).toEqual(from.stores.shop.versions.current())
     expect(to.shop.members.all()).toEqual(from.stores.shop.members.all())
-    expect([
-      to.shop.replicationMode(),
-      to.shop.applied().index,
-      to.shop.orders.page({ limit: 5 }).items,
-    ]).toEqual(['broadcast', 0, []])
-    expect([to.shop.currency.code(), to.shop.orders.state().count]).toEqual(['USD', 0])
+    expect(to.shop.replicationMode()).toBe('broadcast')
+    expect(to.shop.applied().index).toBe(0)
+    expect(to.shop.orders.page({ limit: 5 }).items).toEqual([])
+    expect(to.shop.currency.code()).toBe('USD')
+    expect(to.shop.orders.state().count).toBe(0)
     expect(to.shop.lists.page({ category: 'lights', sort: 'title', limit: 5 }).total).toBe(1)
   })
 
@@ -235,9 +236,7 @@ function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBacken
     await expect(copySnapshot(from.stores.shop, to.shop, 'full')).rejects.toThrow('older')
     to.shop.setDiverged('for the test')
     await copySnapshot(from.stores.shop, to.shop, 'full')
-    expect([to.shop.diverged(), to.shop.versions.current()]).toEqual([
-      null,
-      from.stores.shop.versions.current(),
-    ])
+    expect(to.shop.diverged()).toBeNull()
+    expect(to.shop.versions.current()).toEqual(from.stores.shop.versions.current())
   })
 }

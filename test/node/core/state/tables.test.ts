@@ -40,17 +40,16 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.variants.get(variantId('s1'))).toMatchObject({ image: null, status: 'draft', price: 1_000 })
     expect(shop.variants.findOwner(variantId('s1'))).toBe('lamp')
     shop.transaction((tables) => tables.products.delete(one.handle))
-    expect([shop.variants.findOwner(variantId('s1')), shop.products.text(one.handle)]).toEqual([null, null])
+    expect(shop.variants.findOwner(variantId('s1'))).toBeNull()
+    expect(shop.products.text(one.handle)).toBeNull()
   })
 
   test('a variant that moves within one version belongs to its new product', () => {
     const { shop } = createBackend().open()
     put(shop, product('a', 1, { variants: [variant('s1')] }))
     put(shop, product('b', 2, { variants: [variant('s1')] }), product('a', 2, { variants: [variant('s2')] }))
-    expect([shop.variants.findOwner(variantId('s1')), shop.variants.findOwner(variantId('s2'))]).toEqual([
-      'b',
-      'a',
-    ])
+    expect(shop.variants.findOwner(variantId('s1'))).toBe('b')
+    expect(shop.variants.findOwner(variantId('s2'))).toBe('a')
   })
 
   test('retains a bounded number of versions for lagging members', { tags: 'scale' }, () => {
@@ -90,7 +89,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         tables.versions.append({ version, previousDigest: digest, digest, changes: [] })
       tables.versions.setCurrent({ version: 2_010, digest })
     })
-    expect([shop.versions.after(5, 1)?.[0]?.version, shop.versions.after(4, 1)]).toEqual([6, null])
+    expect(shop.versions.after(5, 1)?.[0]?.version).toBe(6)
+    expect(shop.versions.after(4, 1)).toBeNull()
   })
 
   test('keeps the history of the catalog, newest first, in pages, also of one product', () => {
@@ -137,7 +137,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     })
     const private_ = { contact: { name: 'Ada', email: 'ada@example.com' }, note: 'ring twice' }
     stores.shop.transaction((tables) => {
-      expect([tables.orders.nextNumber(), tables.orders.nextNumber()]).toEqual(['S-000001', 'S-000002'])
+      expect(tables.orders.nextNumber()).toBe('S-000001')
+      expect(tables.orders.nextNumber()).toBe('S-000002')
       for (let number = 1; number <= 5; number += 1) {
         const of = number % 2 === 0 ? otherUser : user
         tables.orders.insert(order(number, of, private_), 10 + number, [tag(`t${number}`)])
@@ -149,10 +150,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user, private_))
     expect(shop.orders.soldTo(tag('t1'))).toBe(orderId(1))
     expect(shop.orders.soldTo(tag('t9'))).toBeNull()
-    expect([shop.orders.getSoldTags(orderId(1)), shop.orders.getSoldTags(orderId(9))]).toEqual([
-      [tag('t1')],
-      [],
-    ])
+    expect(shop.orders.getSoldTags(orderId(1))).toEqual([tag('t1')])
+    expect(shop.orders.getSoldTags(orderId(9))).toEqual([])
     // The table itself enforces that a cart entry is sold only once.
     expect(() => shop.transaction((tables) => tables.orders.insertSold(tag('t1'), 12))).toThrow(/UNIQUE/)
     expect(shop.orders.soldTo(tag('t1'))).toBe(orderId(1))
@@ -176,7 +175,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.orders.updatesSince(15, 9)).toMatchObject([
       { index: 20, order: orderId(2), status: 'shipped', user: otherUser },
     ])
-    expect([shop.orders.newestIndex(), shop.orders.state().count]).toEqual([20, 5])
+    expect(shop.orders.newestIndex()).toBe(20)
+    expect(shop.orders.state().count).toBe(5)
     shop.transaction((tables) => tables.orders.erasePersonalData(orderId(1)))
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user))
     expect(shop.orders.get(orderId(2))?.note).toBe('ring twice')
@@ -288,13 +288,13 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     const { shop } = backend.reopen(stores)
     expect(shop.accounts.byEmail('ADA@example.COM ')).toEqual(account)
     expect(shop.members.all().map((one) => one.id)).toEqual(['m1', 'm2'])
-    expect([shop.members.removed(), shop.members.version(), shop.currency.code()]).toEqual([['m3'], 4, 'EUR'])
+    expect(shop.members.removed()).toEqual(['m3'])
+    expect(shop.members.version()).toBe(4)
+    expect(shop.currency.code()).toBe('EUR')
     expect(shop.results.get('c1' as CommandId)).toEqual({ ok: true, value: 1 })
-    expect([shop.replicationMode(), shop.applied().index, shop.applied().config.voters]).toEqual([
-      'log',
-      5,
-      ['m1'],
-    ])
+    expect(shop.replicationMode()).toBe('log')
+    expect(shop.applied().index).toBe(5)
+    expect(shop.applied().config.voters).toEqual(['m1'])
     shop.transaction((tables) => tables.results.put('c3' as CommandId, 200_001, { ok: true, value: 3 }))
     expect(shop.results.get('c1' as CommandId)).toBeNull()
     expect(shop.results.get('c2' as CommandId)).toMatchObject({ ok: false, code: 'conflict' })
@@ -317,18 +317,18 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     })
     stores.shop.transaction((tables) => tables.accounts.delete(otherUser, 9))
     const { shop } = backend.reopen(stores)
-    expect([shop.accounts.get(user), shop.accounts.byEmail(`${user}@example.com`)]).toEqual([null, null])
+    expect(shop.accounts.get(user)).toBeNull()
+    expect(shop.accounts.byEmail(`${user}@example.com`)).toBeNull()
     expect(shop.accounts.isErased(user)).toBe(true)
     expect(shop.accounts.isErased('u-else' as UserId)).toBe(false)
-    expect([shop.accounts.erasedIndex(), shop.accounts.newestIndex()]).toEqual([9, 9])
+    expect(shop.accounts.erasedIndex()).toBe(9)
+    expect(shop.accounts.newestIndex()).toBe(9)
     expect(shop.accounts.erasedSince(0, 9)).toEqual([
       { index: 7, user },
       { index: 9, user: otherUser },
     ])
-    expect([shop.accounts.erasedSince(0, 1), shop.accounts.erasedSince(9, 9)]).toEqual([
-      [{ index: 7, user }],
-      [],
-    ])
+    expect(shop.accounts.erasedSince(0, 1)).toEqual([{ index: 7, user }])
+    expect(shop.accounts.erasedSince(9, 9)).toEqual([])
     expect(shop.accounts.digest()).toBe('ab'.repeat(32))
     expect(shop.stateDigests()).toEqual([{ index: 6, digest: 'cd'.repeat(32) }])
   })
@@ -394,6 +394,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(state).toEqual(['log', null, 0, []])
     const before = shop.diverged()
     shop.setDiverged('rows differ')
-    expect([before, shop.diverged()]).toEqual([null, 'rows differ'])
+    expect(before).toBeNull()
+    expect(shop.diverged()).toBe('rows differ')
   })
 })

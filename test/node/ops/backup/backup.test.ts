@@ -54,7 +54,8 @@ test('a restored shop has the orders, accounts, carts and catalog, but a new clu
       .map(({ node }) => node)
       .sort(),
   ).toEqual(['n1', 'n2', 'n3'])
-  expect([await getLines(restored, ada), await getLines(restored, guest)]).toEqual([['3 LAMP'], ['2 LAMP']])
+  expect(await getLines(restored, ada)).toEqual(['3 LAMP'])
+  expect(await getLines(restored, guest)).toEqual(['2 LAMP'])
   expect((await restored.run(other.orders.get(placed.order.id))).order).toEqual({
     ...placed.order,
     payBy: undefined,
@@ -102,7 +103,8 @@ test('an order between cart export and snapshot appears once; a later one alters
   await restored.waitFor('the cart has the outcome of the order', () =>
     restored.quantities(early).includes(0),
   )
-  expect([await getLines(restored, early), await getLines(restored, late)]).toEqual([[], ['2 LAMP']])
+  expect(await getLines(restored, early)).toEqual([])
+  expect(await getLines(restored, late)).toEqual(['2 LAMP'])
   const { orders } = (restored.hosts[0] as Host).api
   expect((await orders.listLocal({ limit: 9 })).items.map(({ user }) => user)).toEqual([early])
 })

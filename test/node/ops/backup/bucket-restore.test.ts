@@ -121,7 +121,8 @@ test('--allow-incomplete skips a bad full backup and a lost image; a check reads
   for (const key of [newer, ...listKeys(bucket, 'images')]) await bucket.delete(key)
   await expect(restore(bucket)).rejects.toThrow('--allow-incomplete')
   const { orders, notes } = await restore(bucket, { allowIncomplete: true })
-  expect([orders, notes.filter((note) => note.startsWith('incomplete')).length]).toEqual([1, 2])
+  expect(orders).toBe(1)
+  expect(notes.filter((note) => note.startsWith('incomplete')).length).toBe(2)
 })
 
 test.each([
@@ -178,7 +179,8 @@ test('an erased contact stays erased if its order was still open at that time', 
   await waitForCopy(cluster)
   const restored = await bootFromBucket({ bucket }, 30_000, at(open))
   const { orders } = restored.primary!.stores.shop
-  expect([orders.get(shipped.id)?.status, orders.get(shipped.id)?.contact]).toEqual(['placed', undefined])
+  expect(orders.get(shipped.id)?.status).toBe('placed')
+  expect(orders.get(shipped.id)?.contact).toBeUndefined()
   expect(orders.get(open.id)).toMatchObject({ erasure: 'pending', contact: { email } })
 })
 
@@ -193,13 +195,12 @@ test('the newest restore is the shop, --to reaches each history, and the old one
   expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, newestOrder: newest.number })
   for (const order of [first, undone, abandoned]) {
     const { newestOrder, lostOrders } = await restore(bucket, at(order))
-    expect([newestOrder, toNumbers(lostOrders)]).toEqual([order.number, [newest.number]])
+    expect(newestOrder).toEqual(order.number)
+    expect(toNumbers(lostOrders)).toEqual([newest.number])
   }
   await current.runFor(100_000)
-  expect([
-    findText(bucket, email),
-    bucket.writes.filter((write) => write.includes('/images/')).length,
-  ]).toEqual([[], 1])
+  expect(findText(bucket, email)).toEqual([])
+  expect(bucket.writes.filter((write) => write.includes('/images/')).length).toBe(1)
   expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })
 

@@ -42,7 +42,8 @@ function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findEx
 test('parts without a manifest stay for as long as their writer may complete them', () => {
   const own = createTimeline(1, 2)
   own.full.shift()
-  expect([listExpired(own), listExpired(own, { nowMs: 2 * dayMs })]).toEqual([[], ['part 1']])
+  expect(listExpired(own)).toEqual([])
+  expect(listExpired(own, { nowMs: 2 * dayMs })).toEqual(['part 1'])
 })
 
 test('a backup that lacks a part replaces no other', () => {

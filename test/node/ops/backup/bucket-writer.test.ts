@@ -27,7 +27,8 @@ test('the first order of a new shop can be restored after ten seconds', async ()
   const cluster = await stockedCluster(3, { backup: { bucket } })
   await sell(cluster)
   await cluster.runFor(promisedMs)
-  expect([(await restore(bucket)).orders, listKeys(bucket, 'full').length]).toEqual([1, 1])
+  expect((await restore(bucket)).orders).toBe(1)
+  expect(listKeys(bucket, 'full').length).toBe(1)
 })
 
 const mishaps: Record<string, (writer: Host, bucket: SimBucket) => unknown> = {
@@ -48,10 +49,8 @@ test.each(Object.keys(mishaps))('an order is copied within ten seconds if the wr
   expect(cluster.primary!.api.cluster.view().backup?.lagMs).toBeGreaterThan(0)
   mishaps[mishap]!(cluster.primary!, bucket)
   await cluster.runFor(promisedMs)
-  expect([
-    (await restore(bucket, { allowIncomplete: true })).orders,
-    listKeys(bucket, 'full').length,
-  ]).toEqual([1, 1])
+  expect((await restore(bucket, { allowIncomplete: true })).orders).toBe(1)
+  expect(listKeys(bucket, 'full').length).toBe(1)
 })
 
 test.each([1, 3])('stopping all of %i nodes leaves the last order and image in the bucket', async (nodes) => {
@@ -135,7 +134,8 @@ test.each(['down', 'hung', 'full'] as const)(
       expect(api.cluster.view().condition.sentence).toMatch(/the newest copy is \d\d s old/)
     bucket.findFault = () => null
     await waitForCopy(cluster)
-    expect([(await restore(bucket)).orders, listKeys(bucket, 'full').length]).toEqual([10, 1])
+    expect((await restore(bucket)).orders).toBe(10)
+    expect(listKeys(bucket, 'full').length).toBe(1)
     await cluster.poll('all are healthy', () =>
       cluster.hosts.every(({ api }) => api.cluster.view().condition.state === 'well'),
     )
@@ -190,7 +190,8 @@ test('a daily backup that is older than the log is restored with the later erasu
   const refusal = await restore(bucket, { toMs }).catch(String)
   const time = /only full backups are kept.+--to (\S+)/.exec(refusal as string)![1]!
   const { shop, orders } = await restore(bucket, { toMs: Date.parse(time) })
-  expect([orders, shop.orders.get(id)!.contact]).toEqual([1, undefined])
+  expect(orders).toBe(1)
+  expect(shop.orders.get(id)!.contact).toBeUndefined()
 })
 
 test('a key that can’t delete is no trouble', async () => {

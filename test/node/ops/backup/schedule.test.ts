@@ -29,17 +29,20 @@ test(
       BackupDisk,
       BackupDisk,
     ]
-    expect([first.attempts, countAttempts(others)]).toEqual([6, 0])
+    expect(first.attempts).toBe(6)
+    expect(countAttempts(others)).toBe(0)
     expect(first.files.length).toBe(keep)
     const keeper = cluster.hosts[disks.indexOf(first)] as Host
     expect(keeper).not.toBe(cluster.primary)
     keeper.kill()
     await cluster.runFor(2 * everyMs)
-    expect([first.attempts, countAttempts(others)]).toEqual([6, 2])
+    expect(first.attempts).toBe(6)
+    expect(countAttempts(others)).toBe(2)
     // The restarted member missed log entries, so its cluster time lags. That must not delay the others.
     keeper.start()
     await cluster.runFor(2.5 * everyMs)
-    expect([countAttempts(disks), BackupDisk.writingMost]).toEqual([10, 1])
+    expect(countAttempts(disks)).toBe(10)
+    expect(BackupDisk.writingMost).toBe(1)
   },
 )
 
@@ -53,7 +56,8 @@ test(
     const first = disks.find(({ attempts }) => attempts === 1) as BackupDisk
     first.isFull = true
     await cluster.runFor(everyMs)
-    expect([first.attempts, countAttempts(disks)]).toEqual([2, 3])
+    expect(first.attempts).toBe(2)
+    expect(countAttempts(disks)).toBe(3)
     const kinds = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
     expect(kinds.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
     const getHealth = () => cluster.primary?.api.cluster.view().condition.sentence

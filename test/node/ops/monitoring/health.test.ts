@@ -126,9 +126,10 @@ describe('while orders are accepted', () => {
 
   test('all issues are listed, most severe first', () => {
     const { state, troubles } = computeHealth(with4({ n2: full, n4: { absence: 'dead' } }))
-    expect([state, troubles.map(({ kind, nodes: about }) => `${kind} ${about.join()}`)]).toEqual([
-      'troubled',
-      ['dead n4', 'disk-full n2'],
+    expect(state).toBe('troubled')
+    expect(troubles.map(({ kind, nodes: about }) => `${kind} ${about.join()}`)).toEqual([
+      'dead n4',
+      'disk-full n2',
     ])
   })
 })

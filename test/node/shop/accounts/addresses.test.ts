@@ -56,7 +56,8 @@ describe('commands', () => {
     expect(shop.accounts.digest()).toBe(before)
     run(save('home'))
     run(erase)
-    expect([shop.addresses.addresses(user), shop.accounts.digest()]).toEqual([[], '0'.repeat(64)])
+    expect(shop.addresses.addresses(user)).toEqual([])
+    expect(shop.accounts.digest()).toEqual('0'.repeat(64))
   })
 
   test('a guest’s orders, including later ones, belong to the first linked account', () => {
@@ -73,7 +74,8 @@ describe('commands', () => {
     backend.place({ id: orderId(2), tags: ['k:late' as never], user: guest, contact })
     const ordersOf = (owner: UserId): string[] =>
       shop.orders.page({ user: owner, limit: 9 }).items.map(({ id }) => id)
-    expect([ordersOf(user), ordersOf(otherUser)]).toEqual([[orderId(2), orderId(1)], []])
+    expect(ordersOf(user)).toEqual([orderId(2), orderId(1)])
+    expect(ordersOf(otherUser)).toEqual([])
     const cancel = { kind: 'order.transition', order: orderId(1), to: 'cancelled' } as const
     expect(run({ ...cancel, user: otherUser }).result).toMatchObject({ code: 'not-found' })
     expect(run({ ...cancel, user }).result).toMatchObject({ ok: true })

@@ -71,7 +71,9 @@ test('a search finds an entry behind many others, and pages end', async () => {
   })
   const first = await cluster.run(api.audit.list({ q: 'FILE-1.', limit: 2 }))
   const second = await cluster.run(api.audit.list({ q: 'FILE-1.', limit: 2, cursor: first.next! }))
-  expect([first.items.length, second.items.length, second.next]).toEqual([2, 1, null])
+  expect(first.items.length).toBe(2)
+  expect(second.items.length).toBe(1)
+  expect(second.next).toBeNull()
 })
 
 test('the objects of a list are compared by name, and a secret field has no values', () => {

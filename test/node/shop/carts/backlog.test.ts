@@ -144,7 +144,8 @@ test('a node outside the server set is no replica, and keeps its entry until it 
   backlog.add(user(1), [b])
   expect(backlog.counts()).toMatchObject({ undelivered: 1, underReplicated: 1 })
   backlog.acknowledge(user(1), 'hash', [a, c])
-  expect([backlog.counts().undelivered, backlog.get(user(1))?.holders]).toEqual([0, [d, b, a, c]])
+  expect(backlog.counts().undelivered).toBe(0)
+  expect(backlog.get(user(1))?.holders).toEqual([d, b, a, c])
 })
 
 test('a watermark confirms only its own range of its own incarnation', async () => {

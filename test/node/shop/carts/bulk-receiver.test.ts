@@ -87,7 +87,8 @@ test('a row is not stored if its cart is created or erased while the page is rea
     return found
   }
   expect(await send(copy, erased)).toEqual(['differs', 'differs'])
-  expect([getHash(copy.user), getHash(erased.user)]).toEqual(['own', null])
+  expect(getHash(copy.user)).toBe('own')
+  expect(getHash(erased.user)).toBeNull()
 })
 
 test('a full disk confirms no row of a page', async () => {

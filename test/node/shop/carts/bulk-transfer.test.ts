@@ -85,7 +85,8 @@ test(
       /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
     )
     await expectPlaced(cluster, users)
-    expect([load.mock.calls.length, get.mock.calls.length]).toEqual([0, 0])
+    expect(load.mock.calls.length).toBe(0)
+    expect(get.mock.calls.length).toBe(0)
     const moved = users.filter((user) => has(joined, user))
     const rows = getCopies(cluster).filter(({ row }) => row !== undefined)
     expect(rows.length).toBe(joined.stores.local.carts.count())

@@ -99,7 +99,8 @@ test('no restart, failover or join loads or merges a merged guest’s cart; late
     await cluster.bringBack(host)
   }
   await cluster.runFor(5_000)
-  expect([reads.mock.calls.length, countMerges()]).toEqual([0, merges])
+  expect(reads.mock.calls.length).toBe(0)
+  expect(countMerges()).toEqual(merges)
   const joined = await cluster.join()
   await cluster.waitFor('it has carts', () => joined.stores.local.carts.count() > 0)
   expect(countUnmarked()).toEqual([0, 0, 0, 0])

@@ -48,7 +48,8 @@ test.each([3, 5])(
     }
     await cluster.runFor(quietMs)
     const items = takeItems(cluster)
-    expect([items.length, items.filter(({ before }) => before !== null).length]).toEqual([200, 200])
+    expect(items.length).toBe(200)
+    expect(items.filter(({ before }) => before !== null).length).toBe(200)
     expect(cluster.areCartsSettled()).toBe(true)
   },
 )

@@ -63,17 +63,16 @@ describe('a batch of changes', () => {
       merge('lamp', {}),
     )
     expect(outcomes(outcome)).toEqual(['unchanged', 'unchanged', 'absent', 'unchanged'])
-    expect([outcome.version, shop.shop.versions.current().version]).toEqual([undefined, 1])
+    expect(outcome.version).toBeUndefined()
+    expect(shop.shop.versions.current().version).toBe(1)
   })
 
   test('creates no version if it creates and then deletes a product', () => {
     const shop = createStateMachine()
     const outcome = shop.change(replace('lamp'), remove('lamp'))
     expect(outcomes(outcome)).toEqual(['created', 'deleted'])
-    expect([outcome.version, shop.shop.versions.current()]).toEqual([
-      undefined,
-      { version: 0, digest: emptyDigest },
-    ])
+    expect(outcome.version).toBeUndefined()
+    expect(shop.shop.versions.current()).toEqual({ version: 0, digest: emptyDigest })
   })
 
   test('records only the changed products, each once', () => {

@@ -131,7 +131,8 @@ describe('product diff', () => {
       { ...one, variants: many },
       { ...one, variants: many.map((each) => ({ ...each, price: { ...each.price, amount: 2 } })) },
     )
-    expect([found.length, found.at(-1)?.field]).toEqual([fieldChangesMax, '…'])
+    expect(found.length).toEqual(fieldChangesMax)
+    expect(found.at(-1)?.field).toBe('…')
   })
 
   test('is never empty for different products', () => {
@@ -177,7 +178,8 @@ describe('over HTTP', () => {
     const first = await get('/api/admin/history?limit=2')
     expect(first.json['items']).toHaveLength(2)
     const rest = await get(`/api/admin/history?limit=20&cursor=${String(first.json['next'])}`)
-    expect([rest.json['items']?.length, rest.json['next']]).toEqual([3, null])
+    expect(rest.json['items']?.length).toBe(3)
+    expect(rest.json['next']).toBeNull()
     expect((await get('/api/admin/history?handle=A%20B')).status).toBe(400)
     expect((await get('/api/admin/history?handle=shirt')).json['items']).toMatchObject([
       { handle: 'shirt' as Handle },

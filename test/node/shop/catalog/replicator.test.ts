@@ -89,11 +89,9 @@ describe('applyVersion', () => {
     const bad = [second, { ...first, digest: digest('a') }, { ...first, changes: changed }]
     for (const record of [...bad, { ...first, changes: renamed }, { ...first, previousDigest: digest('b') }])
       expect(apply(record)).toThrow(CatalogDivergenceError)
-    expect([shop.versions.current().version, [...shop.products.texts()], shop.versions.after(0, 1)]).toEqual([
-      0,
-      [],
-      [],
-    ])
+    expect(shop.versions.current().version).toBe(0)
+    expect([...shop.products.texts()]).toEqual([])
+    expect(shop.versions.after(0, 1)).toEqual([])
     apply(first)()
     expect(shop.versions.current()).toEqual({ version: 1, digest: first.digest })
   })

@@ -95,7 +95,8 @@ describe('a corrupt catalog', () => {
     await cluster.waitFor('it has stopped applying', () => victim.parts.raftDriver.halted !== null)
     expect(count(victim, 'catalog_repairs_total')).toBe(0)
     await cluster.waitFor('it is well', () => problem(victim) === null && rowsMatchDigest(victim))
-    expect([count(victim, 'catalog_repairs_total'), count(victim, 'catalog_alarms_total')]).toEqual([1, 0])
+    expect(count(victim, 'catalog_repairs_total')).toBe(1)
+    expect(count(victim, 'catalog_alarms_total')).toBe(0)
   })
 
   test(
@@ -142,7 +143,8 @@ describe('a corrupt catalog', () => {
     const { catalogReplicator } = member.parts
     catalogReplicator.observeVersion(catalogReplicator.state().version, 'f'.repeat(64))
     await cluster.runFor(30_000)
-    expect([problem(member), count(member, 'catalog_repairs_total')]).toEqual([null, 0])
+    expect(problem(member)).toBeNull()
+    expect(count(member, 'catalog_repairs_total')).toBe(0)
   })
 
   test('a self-consistent catalog that differs from the voters’ is replaced too', async () => {

@@ -76,15 +76,18 @@ describe('the total limit', () => {
     expect(orders.filter((order) => describeOutcome(order) === 'used-up')).toHaveLength(5)
     cluster.primary!.kill()
     await cluster.waitFor('there is a new primary', () => cluster.primary !== null)
-    expect([await shop.outcome(), await shop.uses()]).toEqual(['used-up', 3])
+    expect(await shop.outcome()).toBe('used-up')
+    expect(await shop.uses()).toBe(3)
   })
 
   test('gets a use back from a canceled order, and keeps its uses through an edit', async () => {
     const shop = await startShop({ usesMax: 1 })
     await shop.cancel(await shop.order())
-    expect([await shop.outcome(), await shop.outcome()]).toEqual(['placed', 'used-up'])
+    expect(await shop.outcome()).toBe('placed')
+    expect(await shop.outcome()).toBe('used-up')
     expect((await shop.put({ usesMax: 2 })).uses).toBe(1)
-    expect([await shop.outcome(), await shop.outcome()]).toEqual(['placed', 'used-up'])
+    expect(await shop.outcome()).toBe('placed')
+    expect(await shop.outcome()).toBe('used-up')
   })
 
   test('gets no use back from an order that used a deleted discount with the same code', async () => {
@@ -116,7 +119,8 @@ test('the log refuses a code that is not yet valid, expired, disabled, or below 
   ]
   for (const [fields, expected] of cases) {
     await shop.put(fields)
-    expect([fields, await shop.outcome()]).toEqual([fields, expected])
+    expect(fields).toEqual(fields)
+    expect(await shop.outcome()).toEqual(expected)
   }
 })
 
@@ -167,7 +171,8 @@ describe('once per customer', () => {
     const { id } = await shop.order(undefined, 'ada@example.org')
     await cluster.run(api.orders.change(id, { to: 'shipped' }))
     await cluster.run(api.erasures.erase('ada@example.org'))
-    expect([await shop.uses(), await shop.outcome(undefined, 'ada@example.org')]).toEqual([1, 'placed'])
+    expect(await shop.uses()).toBe(1)
+    expect(await shop.outcome(undefined, 'ada@example.org')).toBe('placed')
   })
 })
 

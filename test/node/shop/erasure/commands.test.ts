@@ -76,7 +76,8 @@ test('an order committed after its account was erased keeps its contact only if 
   voter.run({ kind: 'account.erase', user })
   place(1)
   place(2, { verdict: 'cart-changed' })
-  expect([personal(1), personal(2)]).toEqual([pending, []])
+  expect(personal(1)).toEqual(pending)
+  expect(personal(2)).toEqual([])
   expect(voter.shop.accounts.erasedIndex()).toBe(voter.index)
 })
 

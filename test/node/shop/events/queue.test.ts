@@ -136,7 +136,9 @@ test('a new primary resumes the active and the deferred events without extending
   for (const number of [2, 4]) queue.recordOutcome(number, 'accepted', 2, 0)
   feed.checkpoint(queue)
   const next = feed.resume()
-  expect([next.pendingCount, next.oldest, due(next, 3)]).toEqual([3, 1, [3, 1]])
+  expect(next.pendingCount).toBe(3)
+  expect(next.oldest).toBe(1)
+  expect(due(next, 3)).toEqual([3, 1])
   next.recordOutcome(3, 'accepted', 3, 0)
   expect(next.recordOutcome(1, 'rejected', retryWindowMs + 1, 0)).toBe('drop')
   expect(due(next, retryWindowMs + 1)).toEqual([5])
@@ -192,7 +194,8 @@ test('an event without an e-mail does not end an outage', () => {
 
 test.each(policies)('%s that wait for an earlier one leave capacity for other subjects', (_name, policy) => {
   const queue = createQueue('a'.repeat(20), policy)
-  expect([due(queue, 1), queue.capacity]).toEqual([[1], 2 * policy.connectionsMax])
+  expect(due(queue, 1)).toEqual([1])
+  expect(queue.capacity).toEqual(2 * policy.connectionsMax)
 })
 
 test('a password reset does not wait for a deferred e-mail about the same account', () => {

@@ -166,7 +166,8 @@ test('what was rendered before an erasure is not sent after it', async () => {
   interceptOnce(others, 'renders', () => void primary.api.erasures.erase('ada@sim.test'), 2_000)
   await cluster.run(primary.api.users.requestPasswordReset({ email: 'ada@sim.test' }))
   await cluster.runFor(5_000)
-  expect([primary.parts.metrics.value('delivery_attempts_reassigned_total'), mails]).toEqual([1, []])
+  expect(primary.parts.metrics.value('delivery_attempts_reassigned_total')).toBe(1)
+  expect(mails).toEqual([])
 })
 
 test('what was rendered before staff discarded it is not sent', async () => {
@@ -202,7 +203,8 @@ test('members that can’t send are avoided, and the primary sends if no other c
   await cluster.runFor(100)
   const { deliveries, problem } = await cluster.run(without.api.mail.status())
   const outcomes = new Set(deliveries.map((delivery) => `${delivery.node} ${delivery.problem}`))
-  expect([outcomes, problem]).toEqual([new Set([`${broken.name} content`, `${primary.name} null`]), null])
+  expect(outcomes).toEqual(new Set([`${broken.name} content`, `${primary.name} null`]))
+  expect(problem).toBeNull()
 })
 
 /** Makes the SMTP server refuse the e-mails of some members. */
@@ -260,5 +262,6 @@ test('a sender that stops gracefully repeats no e-mail', async () => {
   }
   await order(cluster, primary)
   await cluster.runFor(5_000)
-  expect([mails.length, others.filter(({ isUp }) => isUp).length]).toEqual([1, 1])
+  expect(mails.length).toBe(1)
+  expect(others.filter(({ isUp }) => isUp).length).toBe(1)
 })

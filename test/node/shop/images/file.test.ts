@@ -37,8 +37,10 @@ test('a usual photo takes one read, and a larger one two, of which the second is
     { width: 2048, height: 2048, bytes: Buffer.alloc(500_000, 2) },
   ])
   const read = vi.fn<ReadRange>(createRangeReader(photo.file))
-  expect([(await readSize(photo.name, 320, read))?.width, read.mock.calls.length]).toEqual([320, 1])
-  expect([(await readSize(photo.name, 2048, read))?.width, read.mock.calls.length]).toEqual([2048, 3])
+  expect((await readSize(photo.name, 320, read))?.width).toBe(320)
+  expect(read.mock.calls.length).toBe(1)
+  expect((await readSize(photo.name, 2048, read))?.width).toBe(2048)
+  expect(read.mock.calls.length).toBe(3)
   photo.file.fill(0, photo.file.length - 1)
   expect(await readSize(photo.name, 2048, read)).toBeNull()
 })

@@ -32,7 +32,8 @@ test('an image survives the crash of the node that acknowledged it', async () =>
   const [first, ...others] = cluster.hosts as [Host, ...Host[]]
   const { name, acks, wanted } = await cluster.run(first.api.images.add(createSizes(1)))
   first.kill()
-  expect([acks, wanted]).toEqual([2, 2])
+  expect(acks).toBe(2)
+  expect(wanted).toBe(2)
   for (const host of others) {
     expect(host.name).toEqual(host.name)
     expect(await isServed(cluster, host, name)).toBe(true)

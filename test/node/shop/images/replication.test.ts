@@ -285,7 +285,8 @@ test('an expired image is not resurrected by a member that has not deleted it ye
   second.kill()
   await cluster.bringBack(second)
   await cluster.runFor(3_000)
-  expect([first.images.files.size, second.images.files.size]).toEqual([0, 1])
+  expect(first.images.files.size).toBe(0)
+  expect(second.images.files.size).toBe(1)
 })
 
 test.each([

@@ -70,7 +70,8 @@ test.each([true, false])(
       }))
       expect(owed.map(({ rate }) => rate)).toEqual(['19', '7', '0'])
       expect(owed).toEqual(getRemainder(order).taxes)
-      expect([invoice!.total, sumGross(owed)]).toEqual([order.total, order.total - getLedger(order).credited])
+      expect(invoice!.total).toEqual(order.total)
+      expect(sumGross(owed)).toEqual(order.total - getLedger(order).credited)
       expect(invoice!.adjustment).toBe(0)
       for (const { lines: own, shipping, adjustment, taxes, total } of documents) {
         const added = pricesIncludeTax ? 0 : sum(taxes.map(({ tax }) => tax))

@@ -189,7 +189,8 @@ test.each([true, false])(
       for (const [before, balances] of past) expect(readBalances(voter, before)).toEqual(balances)
       const year = runReport(voter.shop, monthReport, { month: '2026' })
       const gross = sum(documents.map((document) => signOf(document) * document.total))
-      expect([year.total.gross, sum(year.months.map((one) => one.gross))]).toEqual([gross, gross])
+      expect(year.total.gross).toEqual(gross)
+      expect(sum(year.months.map((one) => one.gross))).toEqual(gross)
       expectBalances(
         voter,
         ids.map((id) => voter.shop.orders.get(id)!),
@@ -221,11 +222,9 @@ test('an invoice that is issued anew in the next month changes no sum, and is no
   voter.extraTimeMs = 40 * 24 * 3_600_000
   voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
   const { documents, total, rows } = runReport(voter.shop, monthReport, { month: '2026-02' })
-  expect([documents, new Set(Object.values(total)), rows]).toEqual([
-    { sales: 0, refunds: 0, reissues: 3 },
-    new Set([0]),
-    [],
-  ])
+  expect(documents).toEqual({ sales: 0, refunds: 0, reissues: 3 })
+  expect(new Set(Object.values(total))).toEqual(new Set([0]))
+  expect(rows).toEqual([])
   expect(runReport(voter.shop, monthReport, { month: '2026-01' })).toEqual(january)
 })
 
@@ -237,7 +236,8 @@ test('a reissue stays in one month, also if the time zone has changed since the 
   voter.extraTimeMs = 31 * 24 * 3_600_000
   voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
   const { documents, total } = runReport(voter.shop, monthReport, { month: '2026-02' })
-  expect([documents.reissues, total.gross]).toEqual([2, 0])
+  expect(documents.reissues).toBe(2)
+  expect(total.gross).toBe(0)
 })
 
 test('paid and shipped orders without an invoice are found, as are held and withheld documents', () => {
@@ -275,7 +275,9 @@ test('many open orders are each counted and listed once, and a canceled one that
   })
   const first = runReport(voter.shop, balancePageReport, { ...always, after: 0 })
   const rest = runReport(voter.shop, balancePageReport, { ...always, after: first.next! })
-  expect([first.items.length, rest.items.length, rest.next]).toEqual([2_000, 501, null])
+  expect(first.items.length).toBe(2_000)
+  expect(rest.items.length).toBe(501)
+  expect(rest.next).toBeNull()
 })
 
 test('a free order that completes itself has no invoice, and lacks none', () => {

@@ -11,8 +11,12 @@ test('by default, a mailbox gets 10 e-mails in its window, and all together 100 
     ).length
   const toOne = (index: number): string => `ada+${index}@example.org`
   const toMany = (index: number): string => `${index}@example.org`
-  expect([send(0, toOne), send(1, toMany), send(hourMs - 1, toMany)]).toEqual([10, 90, 0])
-  expect([send(2 * hourMs, toOne), send(2 * hourMs, toMany), send(dayMs, toOne)]).toEqual([0, 100, 10])
+  expect(send(0, toOne)).toBe(10)
+  expect(send(1, toMany)).toBe(90)
+  expect(send(hourMs - 1, toMany)).toBe(0)
+  expect(send(2 * hourMs, toOne)).toBe(0)
+  expect(send(2 * hourMs, toMany)).toBe(100)
+  expect(send(dayMs, toOne)).toBe(10)
 })
 
 test('beyond the hourly limit, as many clients again get one e-mail each', () => {
@@ -23,6 +27,8 @@ test('beyond the hourly limit, as many clients again get one e-mail each', () =>
       id += 1
       return limiter.acquire(String(id), `${id}@example.org`, mailSetting.initial, nowMs, client)
     }).length
-  expect([send(0, () => 'a'), send(1, () => 'b'), send(2, String)]).toEqual([100, 1, 99])
+  expect(send(0, () => 'a')).toBe(100)
+  expect(send(1, () => 'b')).toBe(1)
+  expect(send(2, String)).toBe(99)
   expect(send(hourMs, () => 'a')).toBe(1)
 })

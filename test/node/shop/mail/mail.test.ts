@@ -43,9 +43,11 @@ test('switching SMTP on sends no old e-mail, which can still be previewed', asyn
   await switchOn(cluster)
   const placed = await order(cluster)
   await cluster.runFor(5_000)
-  expect([received(cluster), received(cluster, addresses.merchantAddress)]).toEqual([[placed], [placed]])
+  expect(received(cluster)).toEqual([placed])
+  expect(received(cluster, addresses.merchantAddress)).toEqual([placed])
   const { items, next } = await cluster.run(first(cluster).api.mail.previews.list())
-  expect([items.map(({ event }) => event.subject), next]).toEqual([[placed, placed, old, old], null])
+  expect(items.map(({ event }) => event.subject)).toEqual([placed, placed, old, old])
+  expect(next).toBeNull()
 })
 
 test('previews are paged without gaps or repeats', async () => {
@@ -56,7 +58,8 @@ test('previews are paged without gaps or repeats', async () => {
   const one = await cluster.run(previews.list())
   const two = await cluster.run(previews.list(one.next ?? 0))
   const mails = [...one.items, ...two.items].filter(({ audience }) => audience === 'customer')
-  expect([mails.map(({ event }) => event.subject), two.next]).toEqual([placed, null])
+  expect(mails.map(({ event }) => event.subject)).toEqual(placed)
+  expect(two.next).toBeNull()
 })
 
 test('a cluster without SMTP loses nothing, and the next primary sends each e-mail once', async () => {
@@ -112,7 +115,8 @@ test('a refused recipient is listed, delays and repeats nothing else, and is res
   const secondary = cluster.up.find((host) => host !== cluster.primary) as Host
   await cluster.run(secondary.api.mail.resend(failed?.event ?? 0, 'customer'))
   await cluster.runFor(2_000)
-  expect([received(cluster, 'typo@sim.test'), received(cluster)]).toEqual([[bad], [good]])
+  expect(received(cluster, 'typo@sim.test')).toEqual([bad])
+  expect(received(cluster)).toEqual([good])
   expect(received(cluster, addresses.merchantAddress)).toHaveLength(2)
   expect((await status(cluster)).queues[0]?.state.givenUp).toEqual([])
 })
@@ -248,10 +252,8 @@ test('the merchant’s copies of withdrawals wait at the hourly limit', async ()
     )
   }
   await cluster.runFor(3_000)
-  expect([
-    received(cluster, addresses.merchantAddress).length,
-    received(cluster, 'customer@sim.test').length,
-  ]).toEqual([2, 3])
+  expect(received(cluster, addresses.merchantAddress).length).toBe(2)
+  expect(received(cluster, 'customer@sim.test').length).toBe(3)
 })
 
 test('an e-mail that fails to render is retried', async () => {

@@ -87,10 +87,8 @@ describe('placing', () => {
     })
     expect(outcome.order).toEqual({ ...order, contact: { name: 'Ada' }, note: 'n' })
     expect(shop.shop.orders.get(orderId(1))).toEqual(outcome.order)
-    expect([shop.shop.orders.soldTo(tag('a')), shop.shop.orders.soldTo(tag('b'))]).toEqual([
-      orderId(1),
-      orderId(1),
-    ])
+    expect(shop.shop.orders.soldTo(tag('a'))).toEqual(orderId(1))
+    expect(shop.shop.orders.soldTo(tag('b'))).toEqual(orderId(1))
     expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([
       { order: orderId(1), tags: ['a', 'b'], status: 'placed' },
     ])
@@ -101,7 +99,8 @@ describe('placing', () => {
     const shop = lampShop()
     const first = toOrder(shop.place())
     const again = shop.place({ bodyHash: 'other', lines: [], tags: [tag('z')] })
-    expect([toOrder(again), again.order]).toEqual([first, undefined])
+    expect(toOrder(again)).toEqual(first)
+    expect(again.order).toBeUndefined()
     expect(shop.shop.orders.state().count).toBe(1)
     const refused = toOrder(shop.place({ id: orderId(2) }))
     shop.change(merge('lamp', { title: 'L' }))
@@ -254,7 +253,8 @@ describe('shipping', () => {
     expect(shop.run(ship({ tracking: 'other' })).result).toMatchObject({ code: 'conflict' })
     shop.run(ship({ carrier: 'DHL', tracking: '0035' }, 3))
     const corrected = shop.shop.orders.get(orderId(1))
-    expect([corrected?.tracking?.[1]?.tracking, corrected?.history.length]).toEqual(['0035', 4])
+    expect(corrected?.tracking?.[1]?.tracking).toBe('0035')
+    expect(corrected?.history.length).toBe(4)
     shop.run(ship({}, 4))
     expect(shop.shop.orders.get(orderId(1))).not.toHaveProperty('tracking')
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 9 }).items))
@@ -288,7 +288,10 @@ test('the summary has hourly counts and best sellers, without cancelled orders',
   })
   shop.run(transition('cancelled', user))
   const { toShip, hours, best } = summarize(shop.shop, '2026-01-01T00')
-  expect([toShip, hours[0]?.placed, hours[0]?.total, best.length]).toEqual([1, 1, 2_000, 1])
+  expect(toShip).toBe(1)
+  expect(hours[0]?.placed).toBe(1)
+  expect(hours[0]?.total).toBe(2_000)
+  expect(best.length).toBe(1)
   expect(summarize(shop.shop, '2026-01-01T01')).toMatchObject({
     toShip: 1,
     hours: [],
@@ -357,9 +360,13 @@ describe('accounts', () => {
     expect(shop.shop.orders.get(orderId(2))?.erasure).toBe('pending')
     cancel(orderId(2))
     const late = shop.shop.orders.get(orderId(2))
-    expect([late?.status, late?.contact, late?.note]).toEqual(['cancelled', undefined, undefined])
+    expect(late?.status).toBe('cancelled')
+    expect(late?.contact).toBeUndefined()
+    expect(late?.note).toBeUndefined()
     const order = shop.shop.orders.get(orderId(1))
-    expect([order?.status, order?.contact, order?.note]).toEqual(['cancelled', undefined, undefined])
+    expect(order?.status).toBe('cancelled')
+    expect(order?.contact).toBeUndefined()
+    expect(order?.note).toBeUndefined()
     expect(digest.count).toBe(1)
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 100 }).items))
     expect(shop.run({ kind: 'account.create', account: { ...account, id: otherUser } }).result.ok).toBe(true)

@@ -122,7 +122,8 @@ test('a change with a stale revision is rejected', () => {
   const corrected = { shipment: { tracking: '2' } }
   expect(change(shop, 'shipped', corrected).result).toMatchObject({ code: 'conflict' })
   expect(change(shop, 'shipped', { ...corrected, revision: 4 }).result.ok).toBe(true)
-  expect([orderIn(shop).tracking?.[1], orderIn(shop).history.length]).toEqual([{ tracking: '2' }, 5])
+  expect(orderIn(shop).tracking?.[1]).toEqual({ tracking: '2' })
+  expect(orderIn(shop).history.length).toBe(5)
 })
 
 test('the history records actor and reference; shoppers can only cancel, and only their own orders', () => {

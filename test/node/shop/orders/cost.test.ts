@@ -87,7 +87,8 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.
   expect(statements()).toHaveLength(10 * (14 + 5) + 2 + 4)
-  expect([shop.stock.get(variant)?.quantity, shop.discounts.get('FLASH')?.uses]).toEqual([1, 11])
+  expect(shop.stock.get(variant)?.quantity).toBe(1)
+  expect(shop.discounts.get('FLASH')?.uses).toBe(11)
 })
 
 test('an order makes no voter look for new settings, revocations or erasures', async () => {

@@ -77,7 +77,8 @@ describe('an amount that names nothing', () => {
       alreadyCredited: true,
     } as const
     const result = walk({ lines: [mugs] }, { to: 'refunded', amount }, assignment)
-    expect([result.balance, result.order.restocked]).toEqual([balance, [quantity]])
+    expect(result.balance).toEqual(balance)
+    expect(result.order.restocked).toEqual([quantity])
     expect(result.order.change(assignment).result).toMatchObject({ ok: false })
   })
 })

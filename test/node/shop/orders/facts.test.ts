@@ -35,7 +35,8 @@ describe('a parcel', () => {
     const orders = [declined, shipped, cancelled]
     shop.run({ kind: 'order.pack', orders })
     for (const order of orders) shop.run({ kind: 'order.transition', order, to: 'cancelled', user })
-    expect([shop.get(shipped).holds, shop.stock('mug')]).toEqual([['cancellation-requested'], 7])
+    expect(shop.get(shipped).holds).toEqual(['cancellation-requested'])
+    expect(shop.stock('mug')).toBe(7)
     expect(() => shop.change(shipped, 'shipped')).toThrow('on hold')
     shop.run({ kind: 'order.release-hold', order: declined, hold: 'cancellation-requested' })
     shop.change(shipped, { to: 'shipped', ignoreHolds: true })
@@ -53,7 +54,9 @@ describe('a parcel', () => {
     shop.create({ mug: 10 })
     expect(() => shop.change(id, 'shipped')).toThrow("can't become shipped")
     for (const _ of [1, 2]) shop.change(id, { ...hasLeft, reference: 'parcel' })
-    expect([shop.get(id).status, shop.balance(id), shop.stock('mug')]).toEqual(['shipped', 1_680, -1])
+    expect(shop.get(id).status).toBe('shipped')
+    expect(shop.balance(id)).toBe(1_680)
+    expect(shop.stock('mug')).toBe(-1)
     expect(shop.sumDocuments(id)).toEqual({ 19: 1_680 })
   })
 
@@ -62,16 +65,16 @@ describe('a parcel', () => {
     const ended = shop.change(shop.create({ mug: 1 }), 'paid', 'refunded', hasLeft)
     const open = shop.change(shop.create({ vase: 2 }), { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
     shop.change(open, { ...hasLeft, lines: [{ line: 0, quantity: 2 }] })
-    expect([shop.get(ended).status, shop.get(open).status, shop.stock('mug'), shop.stock('vase')]).toEqual([
-      'refunded',
-      'shipped',
-      9,
-      8,
-    ])
+    expect(shop.get(ended).status).toBe('refunded')
+    expect(shop.get(open).status).toBe('shipped')
+    expect(shop.stock('mug')).toBe(9)
+    expect(shop.stock('vase')).toBe(8)
     expect(listUnresolved(shop)).toEqual([open, ended])
     shop.change(ended, { to: 'shipment-cancelled', shipmentNumber: 1 })
     shop.run({ kind: 'order.release-hold', order: open, hold: 'overshipped' })
-    expect([listUnresolved(shop), shop.get(ended).status, shop.stock('mug')]).toEqual([[], 'refunded', 10])
+    expect(listUnresolved(shop)).toEqual([])
+    expect(shop.get(ended).status).toBe('refunded')
+    expect(shop.stock('mug')).toBe(10)
   })
 
   test('whose overshipped units come back keeps its others shipped', () => {
@@ -81,8 +84,11 @@ describe('a parcel', () => {
     for (const _ of [1, 2])
       shop.change(id, { to: 'shipment-cancelled', shipmentNumber: 1, onlyOvershipped: true })
     const { status, holds, history } = shop.get(id)
-    expect([status, holds, history.length]).toEqual(['shipped', undefined, 6])
-    expect([shop.stock('vase'), shop.stock('mug')]).toEqual([9, 10])
+    expect(status).toBe('shipped')
+    expect(holds).toBeUndefined()
+    expect(history.length).toBe(6)
+    expect(shop.stock('vase')).toBe(9)
+    expect(shop.stock('mug')).toBe(10)
   })
 
   test('that has left is overshipped if only shipping is charged, or an edit took its units off', () => {
@@ -98,7 +104,8 @@ describe('a parcel', () => {
     shop.edit(edited, { vase: 1 }, { ignorePacking: true })
     shop.change(edited, { ...hasLeft, lines: [unit(0), unit(1)] })
     for (const id of [refunded, edited]) expect(shop.get(id).holds).toContain('overshipped')
-    expect([shop.stock('book'), shop.stock('mug')]).toEqual([9, 9])
+    expect(shop.stock('book')).toBe(9)
+    expect(shop.stock('mug')).toBe(9)
   })
 
   test('that has left does not reopen an order whose customer was erased', () => {
@@ -107,7 +114,10 @@ describe('a parcel', () => {
     shop.run({ kind: 'orders.erase', orders: [id] })
     shop.change(id, { ...hasLeft, lines: [unit(0)], shipment: { tracking: '1Z' } })
     const { status, holds, tracking } = shop.get(id)
-    expect([status, holds, tracking, shop.stock('mug')]).toEqual(['cancelled', ['overshipped'], undefined, 9])
+    expect(status).toBe('cancelled')
+    expect(holds).toEqual(['overshipped'])
+    expect(tracking).toBeUndefined()
+    expect(shop.stock('mug')).toBe(9)
   })
 })
 
@@ -117,11 +127,9 @@ describe('money', () => {
     const payment = { to: 'paid', reference: 'a' } as const
     const id = shop.change(shop.create({ mug: 1 }), payment)
     for (const _ of [1, 2]) shop.change(id, { to: 'payment-voided', reference: 'a' })
-    expect([shop.get(id).status, shop.get(id).payment, shop.balance(id)]).toEqual([
-      'placed',
-      undefined,
-      1_680,
-    ])
+    expect(shop.get(id).status).toBe('placed')
+    expect(shop.get(id).payment).toBeUndefined()
+    expect(shop.balance(id)).toBe(1_680)
     expect(shop.listDocuments(id).at(-1)).toMatchObject({ kind: 'invoice', paidAt: null, amountDue: 1_680 })
     // A late retry must not record it again.
     expect(() => shop.change(id, payment)).toThrow('was voided')
@@ -146,16 +154,17 @@ describe('money', () => {
       to: 'charged-back',
       reference: 'a',
     })
-    expect([shop.get(id).payment, shop.balance(id), listUnresolved(shop)]).toEqual([
-      'repayment-due',
-      1_680,
-      [id],
-    ])
+    expect(shop.get(id).payment).toBe('repayment-due')
+    expect(shop.balance(id)).toBe(1_680)
+    expect(listUnresolved(shop)).toEqual([id])
     expect(() => shop.change(id, 'charged-back')).toThrow('at most 0')
     shop.change(id, 'written-off', 'written-off')
-    expect([shop.get(id).payment, shop.balance(id), listUnresolved(shop)]).toEqual(['written-off', 0, []])
+    expect(shop.get(id).payment).toBe('written-off')
+    expect(shop.balance(id)).toBe(0)
+    expect(listUnresolved(shop)).toEqual([])
     shop.change(id, { to: 'refund-voided', reference: 'a' })
-    expect([shop.get(id).payment, shop.balance(id)]).toEqual(['refunded', 0])
+    expect(shop.get(id).payment).toBe('refunded')
+    expect(shop.balance(id)).toBe(0)
   })
 })
 
@@ -169,18 +178,17 @@ describe('a credit', () => {
       to: 'refunded',
       amount: 900,
     })
-    expect([shop.balance(id), shop.sumDocuments(id)]).toEqual([0, { 19: 9_590 }])
+    expect(shop.balance(id)).toBe(0)
+    expect(shop.sumDocuments(id)).toEqual({ 19: 9_590 })
   })
 
   test('that ended the wrong order gives it its stock, its code and an invoice again', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
     shop.change(id, { to: 'refunded', reference: 'b' }, voidRefund)
-    expect([shop.get(id).status, shop.stock('vase'), shop.sumDocuments(id)]).toEqual([
-      'paid',
-      9,
-      { 19: 9_490 },
-    ])
+    expect(shop.get(id).status).toBe('paid')
+    expect(shop.stock('vase')).toBe(9)
+    expect(shop.sumDocuments(id)).toEqual({ 19: 9_490 })
     expect(shop.voter.shop.discounts.get('TEN')!.uses).toBe(1)
   })
 
@@ -193,7 +201,8 @@ describe('a credit', () => {
     const refund = { id: 're_1', token: null, amount, status: 'succeeded', failure: null } as const
     shop.run({ kind: 'stripe.refunds', order, payment: 'pi_1', refunds: [refund] })
     shop.change(order, voidRefund)
-    expect([shop.balance(order), shop.sumDocuments(order)]).toEqual([0, { 19: 10_490 - amount }])
+    expect(shop.balance(order)).toBe(0)
+    expect(shop.sumDocuments(order)).toEqual({ 19: 10_490 - amount })
   })
 
   test('of what was left to ship makes it to ship again, if its stock is still there', () => {
@@ -203,12 +212,11 @@ describe('a credit', () => {
     shop.create({ vase: 10 })
     expect(() => shop.change(id, voidRefund)).toThrow('fewer are in stock')
     shop.change(id, { ...voidRefund, ignoreLimits: true })
-    expect([shop.get(id).status, countUnshipped(shop.get(id)), shop.stock('vase')]).toEqual([
-      'paid',
-      [0, 1],
-      -1,
-    ])
-    expect([shop.get(shop.change(id, 'shipped')).status, shop.balance(id)]).toEqual(['shipped', 0])
+    expect(shop.get(id).status).toBe('paid')
+    expect(countUnshipped(shop.get(id))).toEqual([0, 1])
+    expect(shop.stock('vase')).toBe(-1)
+    expect(shop.get(shop.change(id, 'shipped')).status).toBe('shipped')
+    expect(shop.balance(id)).toBe(0)
   })
 
   test('does not make units to ship that have left', () => {
@@ -217,7 +225,9 @@ describe('a credit', () => {
     const id = shop.change(shop.create({ vase: 1 }), 'paid', refund, hasLeft)
     expect(() => shop.change(id, voidRefund)).toThrow('restock the overshipped')
     shop.change(id, { to: 'shipment-cancelled', shipmentNumber: 1 }, voidRefund, 'shipped')
-    expect([shop.get(id).status, shop.balance(id), shop.stock('vase')]).toEqual(['shipped', 0, 9])
+    expect(shop.get(id).status).toBe('shipped')
+    expect(shop.balance(id)).toBe(0)
+    expect(shop.stock('vase')).toBe(9)
   })
 
   test('goes with its refund also after a chargeback', () => {
@@ -232,7 +242,8 @@ describe('a credit', () => {
     const id = shop.change(shop.create({ vase: 1 }), 'shipped', { to: 'credited', amount: 10_490 })
     for (const _ of [1, 2]) shop.change(id, { to: 'voided', entry: 3 })
     const unpaid = shop.voter.shop.orders.page({ open: 'shipped-unpaid', limit: 10 }).items
-    expect([shop.balance(id), unpaid.length]).toEqual([10_490, 1])
+    expect(shop.balance(id)).toBe(10_490)
+    expect(unpaid.length).toBe(1)
     shop.change(id, { to: 'credited', amount: 3_000 }, { to: 'credited', lines: [unit(0)] })
     expect(() => shop.change(id, { to: 'voided', entry: 5 })).toThrow('builds on this credit')
   })
@@ -264,9 +275,11 @@ test('a dispute keeps the customer’s data, until staff end its hold', () => {
   shop.run({ kind: 'stripe.disputes', order, disputes: [{ ...dispute, status: 'open' }] })
   shop.run({ kind: 'orders.erase', orders: [order] })
   shop.run({ kind: 'stripe.disputes', order, disputes: [{ ...dispute, status: 'lost' }] })
-  expect([shop.get(order).contact, listUnresolved(shop)]).toEqual([buyerContact, [order]])
+  expect(shop.get(order).contact).toEqual(buyerContact)
+  expect(listUnresolved(shop)).toEqual([order])
   shop.run({ kind: 'order.release-hold', order, hold: 'disputed' })
-  expect([shop.get(order).contact, listUnresolved(shop)]).toEqual([undefined, []])
+  expect(shop.get(order).contact).toBeUndefined()
+  expect(listUnresolved(shop)).toEqual([])
 })
 
 test('a credit note names the buyer of its invoice, although the order was corrected', () => {
@@ -286,10 +299,12 @@ test('an order that is paid on delivery expires, unless it is confirmed, edited 
   expect(expireAfter(shop, left!, 6)).toBe('placed')
   // Its parcel may have left, so packing starts the time anew, but only once.
   shop.run({ kind: 'order.pack', orders: [packed!] })
-  expect([expireAfter(shop, left!, 2), expireAfter(shop, packed!, 0)]).toEqual(['cancelled', 'placed'])
+  expect(expireAfter(shop, left!, 2)).toBe('cancelled')
+  expect(expireAfter(shop, packed!, 0)).toBe('placed')
   shop.run({ kind: 'order.pack', orders: [packed!] })
   const statuses = [packed, confirmed, edited, shipped].map((id, index) =>
     expireAfter(shop, id!, index === 0 ? 6 : 0),
   )
-  expect([statuses, shop.stock('mug')]).toEqual([['cancelled', 'placed', 'placed', 'shipped'], 6])
+  expect(statuses).toEqual(['cancelled', 'placed', 'placed', 'shipped'])
+  expect(shop.stock('mug')).toBe(6)
 })

@@ -214,7 +214,8 @@ test('a refund without an amount returns one payment at a time', () => {
   order.change({ to: 'refunded' })
   expect(order.record).toMatchObject({ status: 'paid', payment: 'paid' })
   order.change({ to: 'refunded' })
-  expect([order.record.status, order.restocked]).toEqual(['refunded', [3]])
+  expect(order.record.status).toBe('refunded')
+  expect(order.restocked).toEqual([3])
 })
 
 test('units restocked by canceling can’t be returned again, even if goodwill credited their value', () => {
@@ -273,7 +274,8 @@ test('the parcel lacks the units that were credited before shipping, but not lat
     { to: 'shipped' },
     { to: 'credited', lines: units(1) },
   )
-  expect([listShippedLines(record)[0]?.quantity, countReturned(record)]).toEqual([2, [2]])
+  expect(listShippedLines(record)[0]?.quantity).toBe(2)
+  expect(countReturned(record)).toEqual([2])
 })
 
 test('best sellers count neither discounts nor returned units', () => {
@@ -297,6 +299,7 @@ test('a corrected contact is erased too, once a refund closes the order', () => 
   order.change({ to: 'credited', lines: units(3), shipping: true })
   expect(order.record).toMatchObject({ status: 'cancelled', erasure: 'pending', contact: { name: 'Eve' } })
   order.change({ to: 'refunded' })
-  expect([order.record.contact, voter.shop.accounts.erasedIndex()]).toEqual([undefined, voter.index])
+  expect(order.record.contact).toBeUndefined()
+  expect(voter.shop.accounts.erasedIndex()).toEqual(voter.index)
   expect(correct('DE').result.ok).toBe(false)
 })

@@ -183,7 +183,8 @@ test('a page is filled from several reads, at a voter and at a non-voter', async
   for (const { api } of cluster.hosts) {
     const first = await cluster.run(api.orders.list({ ...filter, limit: 2 }))
     const second = await cluster.run(api.orders.list({ ...filter, limit: 2, cursor: first.next ?? '' }))
-    expect([first.items.length, second.next]).toEqual([2, null])
+    expect(first.items.length).toBe(2)
+    expect(second.next).toBeNull()
     expect([...first.items, ...second.items].map(({ id }) => id)).toEqual(findExpected(all, filter))
   }
 })
@@ -275,7 +276,8 @@ test(
     const first = runReport(shop, pageReport, query)
     expect(first.items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id])
     const second = runReport(shop, pageReport, { ...query, cursor: first.next ?? '' })
-    expect([second.items.map(({ id }) => id), second.next]).toEqual([[all[1]?.id], null])
+    expect(second.items.map(({ id }) => id)).toEqual([all[1]?.id])
+    expect(second.next).toBeNull()
   },
 )
 

@@ -40,7 +40,8 @@ describe('placing', () => {
     await customer.add('LAMP')
     customer.home.running.disk.fill(['local'])
     expect((await customer.place('key-1')).order.status).toBe('placed')
-    expect([customer.items(), customer.outbox()]).toEqual([{}, []])
+    expect(customer.items()).toEqual({})
+    expect(customer.outbox()).toEqual([])
     customer.home.running.disk.fill([])
     await customer.add('SHADE')
     customer.home.kill()
@@ -61,7 +62,8 @@ describe('placing', () => {
     })
     const [placed, view] = await customer.cluster.run(Promise.all([order, seen, added]))
     expect(placed.order).toMatchObject({ status: 'placed', total: 1_000 })
-    expect([view.items, view.ordering]).toEqual([[], []])
+    expect(view.items).toEqual([])
+    expect(view.ordering).toEqual([])
     expect(customer.items()).toEqual({ SHADE: 1 })
   })
 
@@ -247,7 +249,8 @@ describe('one key, one order', () => {
     expect(new Set(results.map(({ order }) => order.number))).toEqual(new Set(['S-000001']))
     // Either order may commit first.
     const sold = results[0].order.total === 1_000 ? { SHADE: 1 } : {}
-    expect([customer.items(one), customer.items(two)]).toEqual([{}, sold])
+    expect(customer.items(one)).toEqual({})
+    expect(customer.items(two)).toEqual(sold)
     expect(customer.decided()).toHaveLength(1)
   })
 
@@ -301,7 +304,8 @@ describe('errors mean that nothing was ordered', () => {
     const run = log.propose.bind(log)
     log.propose = () => Promise.reject(new SoukError('overloaded', 'too much to do'))
     await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'overloaded' })
-    expect([customer.outbox(), customer.items()]).toEqual([[], { LAMP: 1 }])
+    expect(customer.outbox()).toEqual([])
+    expect(customer.items()).toEqual({ LAMP: 1 })
     log.propose = run
     expect((await customer.place('key-1')).order.status).toBe('placed')
   })

@@ -40,7 +40,8 @@ test.each(['voters', 'non-voters'])(
     cluster.sent.length = 0
     expect((await customer.place('key-1')).order.status).toBe('placed')
     await cluster.runFor(10_000)
-    expect([countPushes(), readHeads()]).toEqual([0, before])
+    expect(countPushes()).toBe(0)
+    expect(readHeads()).toEqual(before)
     expect(cluster.quantities(customer.user).slice(0, 3)).toEqual([0, 0, 0])
     await customer.add('SHADE')
     await cluster.runFor(10_000)

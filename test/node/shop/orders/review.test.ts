@@ -94,7 +94,8 @@ test.for([true, false])(
 test('a finished order joins the review on a change, and only later credits get credit notes', async () => {
   const { cluster, api, change, listReview, listEvents, unpaid, shipped } = await restoreShop()
   await change(shipped, { to: 'credited', reference: 'lost', amount: 1 })
-  expect([await listReview(), await listEvents(shipped)]).toEqual([[unpaid, shipped], []])
+  expect(await listReview()).toEqual([unpaid, shipped])
+  expect(await listEvents(shipped)).toEqual([])
   await cluster.run(api.review.finish(quietly))
   await change(shipped, { to: 'credited', reference: 'new', amount: 2 })
   expect(await listInvoices(cluster)).toMatchObject([{ kind: 'invoice' }, { kind: 'credit-note', total: 2 }])

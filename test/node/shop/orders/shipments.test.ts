@@ -27,7 +27,8 @@ function walk(...changes: OrderChange[]) {
 
 test('an order is shipped when nothing is left, and open again when a shipment is canceled', () => {
   const { order } = walk({ to: 'paid' }, ship(2))
-  expect([order.record.status, findShippedAt(order.record)]).toEqual(['paid', null])
+  expect(order.record.status).toBe('paid')
+  expect(findShippedAt(order.record)).toBeNull()
   expect(order.change(ship(4)).result).toMatchObject({
     data: { max: 3, errors: [{ path: 'lines.0.quantity' }] },
   })
@@ -35,11 +36,9 @@ test('an order is shipped when nothing is left, and open again when a shipment i
   order.change({ to: 'shipped' })
   expect(findShippedAt(order.record)).toBe(order.record.history.at(-1)!.at)
   for (let time = 0; time < 2; time += 1) expect(order.change(cancel(1)).result.ok).toBe(true)
-  expect([order.record.status, countShipped(order.record), countUnshipped(order.record)]).toEqual([
-    'paid',
-    [3],
-    [2],
-  ])
+  expect(order.record.status).toBe('paid')
+  expect(countShipped(order.record)).toEqual([3])
+  expect(countUnshipped(order.record)).toEqual([2])
   expect(order.listEvents()).toEqual(['paid', 'partially-shipped', 'shipped', 'shipment-cancelled'])
   expect(order.restocked).toEqual([0])
 })
@@ -84,7 +83,8 @@ test('an order with a shipment can’t be canceled, and never expires again', ()
   order.change(cancel(1))
   expect(getDeadline({ ...order.record, payBy: '2027-01-01T00:00:00.000Z' })).toBeNull()
   order.change({ to: 'cancelled' })
-  expect([order.record.status, order.restocked]).toEqual(['cancelled', [5]])
+  expect(order.record.status).toBe('cancelled')
+  expect(order.restocked).toEqual([5])
 })
 
 test('each shipment has its own tracking, which is searched, corrected once, and erased', () => {

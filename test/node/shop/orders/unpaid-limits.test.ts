@@ -55,16 +55,15 @@ test('a client gets 300 tracked units in all, whatever the guest and the payment
     max: 300,
   })
   expect(outcome({ v0: 200 }, { paymentMethod: 'on-delivery' })).toBe('placed')
-  expect([outcome({ v1: 101 }), outcome({ v1: 100 }), outcome({ v2: 1 })]).toEqual([
-    'units',
-    'placed',
-    'units',
-  ])
+  expect(outcome({ v1: 101 })).toBe('units')
+  expect(outcome({ v1: 100 })).toBe('placed')
+  expect(outcome({ v2: 1 })).toBe('units')
   expect(outcome({ v2: 300 }, { client: 'other' })).toBe('placed')
   voter.run({ kind: 'stock.update', changes: [{ variant: variantId('v3'), allowsOversell: true }] })
   expect(outcome({ untracked: 999, v3: 999 })).toBe('placed')
   voter.run({ kind: 'checkout.configure', settings: { ...initialCheckoutSettings, unpaidUnitsMax: 301 } })
-  expect([outcome({ v2: 1 }), outcome({ v2: 1 })]).toEqual(['placed', 'units'])
+  expect(outcome({ v2: 1 })).toBe('placed')
+  expect(outcome({ v2: 1 })).toBe('units')
 })
 
 test('a client can sell out five variants of a small shop, and take half of the others', () => {
@@ -72,7 +71,8 @@ test('a client can sell out five variants of a small shop, and take half of the 
   for (let round = 0; round < 10; round += 1) for (const name of names) outcome({ [name]: 1 })
   const left = names.map((name) => voter.shop.stock.get(variantId(name))?.quantity)
   expect(left).toEqual(names.map((_, index) => (index < 5 ? 0 : 5)))
-  expect([outcome({ v5: 1 }), outcome({ v5: 5 }, { client: 'other' })]).toEqual(['scarce-variants', 'placed'])
+  expect(outcome({ v5: 1 })).toBe('scarce-variants')
+  expect(outcome({ v5: 5 }, { client: 'other' })).toBe('placed')
 })
 
 test('a client gets ten uses of a limited code, also for free orders, and any number of another', () => {
@@ -92,14 +92,16 @@ test.for(['paid', 'shipped', 'cancelled', 'expired'] as const)(
     const { id } = order({ v0: 300 })
     expect(JSON.stringify(voter.shop.orders.get(id))).not.toContain('"one"')
     if (to === 'paid') voter.run({ kind: 'order.transition', order: id, to, reference: 'short', amount: 1 })
-    expect([outcome({ v1: 1 }), countRows()]).toEqual(['units', [1, 1]])
+    expect(outcome({ v1: 1 })).toBe('units')
+    expect(countRows()).toEqual([1, 1])
     voter.extraTimeMs = 7 * dayMs
     voter.run(
       to === 'expired'
         ? { kind: 'order.expire', order: id }
         : { kind: 'order.transition', order: id, to, reference: 'r' },
     )
-    expect([countRows(), outcome({ v1: 300 })]).toEqual([[0, 0], 'placed'])
+    expect(countRows()).toEqual([0, 0])
+    expect(outcome({ v1: 300 })).toBe('placed')
   },
 )
 
@@ -108,5 +110,6 @@ test('a refusal tells stock only if five or fewer are left, and nothing about on
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: null }])
   order({ v0: 1 })
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: 5 }])
-  expect([outcome({ v1: 500 }), openShop(600).outcome({ v1: 500 })]).toEqual(['units', 'units'])
+  expect(outcome({ v1: 500 })).toBe('units')
+  expect(openShop(600).outcome({ v1: 500 })).toBe('units')
 })

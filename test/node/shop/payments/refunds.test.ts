@@ -201,13 +201,15 @@ test('refunds that a restore lost are not made again, and are not taken for a ne
   await shop.refund('c', { amount: 300 })
   // Staff may have meant to repeat the lost refund, so they see it first.
   await shop.pass(10_000)
-  expect([shop.account.refunds.length, shop.order.holds]).toEqual([2, ['restored']])
+  expect(shop.account.refunds.length).toBe(2)
+  expect(shop.order.holds).toEqual(['restored'])
   await shop.release()
   await shop.settle()
   await expect(shop.refund('b', { amount: 300 })).rejects.toMatchObject({
     data: { errors: [{ path: 'reference' }] },
   })
-  expect([shop.account.refunds.length, getLedger(shop.order).refunded]).toEqual([3, 900])
+  expect(shop.account.refunds.length).toBe(3)
+  expect(getLedger(shop.order).refunded).toBe(900)
 })
 
 test('a lost refund that is found after the review has ended waits for another release', async () => {

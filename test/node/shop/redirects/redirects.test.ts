@@ -47,7 +47,8 @@ test('redirects, deletions and a command’s most changed handles reach a return
     'it has the catalog',
     () => away.api.catalog.version() === voter.api.catalog.version(),
   )
-  expect([away.api.redirects.get(id), away.api.redirects.findTarget('/products/a0')]).toEqual([null, null])
+  expect(away.api.redirects.get(id)).toBeNull()
+  expect(away.api.redirects.findTarget('/products/a0')).toBeNull()
   expect(await cluster.run(away.api.redirects.count())).toBe(redirectsPerCommandMax)
 })
 

@@ -229,9 +229,12 @@ describe('saving', () => {
 
   test('a burst is saved when it has ended, and other changes after ten minutes', async () => {
     const { run, clock } = createCache()
-    expect([await run(0, 1, 1), await run(0), await run(999, 0, 0)]).toEqual([0, 1, 1])
+    expect(await run(0, 1, 1)).toBe(0)
+    expect(await run(0)).toBe(1)
+    expect(await run(999, 0, 0)).toBe(1)
     await clock.advance(saveDelayMsMax)
-    expect([await run(), await run(1_000, 0)]).toEqual([2, 3])
+    expect(await run()).toBe(2)
+    expect(await run(1_000, 0)).toBe(3)
     await clock.advance(saveDelayMsMax)
     expect(await run(0)).toBe(3)
   })
@@ -242,7 +245,8 @@ describe('saving', () => {
       structure.loadedRows += 1
       yield ['a']
     })
-    expect([await run(0, 0), await run(0, 0)]).toEqual([0, 1])
+    expect(await run(0, 0)).toBe(0)
+    expect(await run(0, 0)).toBe(1)
   })
 
   test('a full disk is logged, and tried again after ten minutes', async () => {
@@ -252,7 +256,9 @@ describe('saving', () => {
     disk.freeBytes = 1e12
     write.mockRejectedValueOnce(new Error('ENOSPC'))
     await clock.advance(saveDelayMsMax)
-    expect([await run(0, 0), logger.warn.mock.calls.length, storage.files.size]).toEqual([1, 2, 0])
+    expect(await run(0, 0)).toBe(1)
+    expect(logger.warn.mock.calls.length).toBe(2)
+    expect(storage.files.size).toBe(0)
     await clock.advance(saveDelayMsMax)
     expect(storage.files.size).toBe(1)
   })

@@ -91,8 +91,10 @@ test('finds products by SKU, by handle, and by part of a SKU', () => {
     titled('brass-lamp', 'Lamp', { variants: [variant('LMP-0815-S'), variant('LMP-0815-M')] }),
     titled('other', 'Lump', { variants: [variant('LMP')] }),
   )
-  for (const typed of ['LMP-0815-S', 'lmp-0815-m', 'LMP-08', 'brass-lamp', 'Brass-Lamp'])
-    expect([typed, find(shop, typed).handles]).toEqual([typed, ['brass-lamp']])
+  for (const typed of ['LMP-0815-S', 'lmp-0815-m', 'LMP-08', 'brass-lamp', 'Brass-Lamp']) {
+    expect(typed).toEqual(typed)
+    expect(find(shop, typed).handles).toEqual(['brass-lamp'])
+  }
   expect(find(shop, 'LMP').handles).toEqual(['other', 'brass-lamp'])
 })
 
@@ -145,8 +147,10 @@ test('two nodes with the same catalog return the same results, regardless of the
   other.transaction(({ products }) => products.delete(product('x', 1).handle))
   put(other, ...now)
   expect(find(one, 'back pack').handles).toEqual(['c'])
-  for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp'])
-    expect([q, find(other, q, { nearest: true })]).toEqual([q, find(one, q, { nearest: true })])
+  for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp']) {
+    expect(q).toEqual(q)
+    expect(find(other, q, { nearest: true })).toEqual(find(one, q, { nearest: true }))
+  }
 })
 
 test('a title that ends with the word ranks first, and an option value ranks between title and tags', () => {
@@ -185,7 +189,8 @@ test('the words of a draft change no result for shoppers', () => {
   for (const q of ['watch', 'raincoat', 'rain coat', '250ml', 'rockit', 'rocket hat', 'd1-sku', 'd1'])
     for (const nearest of [false, true]) {
       const query = { nearest, status: 'active' } as const
-      expect([q, find(mixed, q, query)]).toEqual([q, find(plain, q, query)])
+      expect(q).toEqual(q)
+      expect(find(mixed, q, query)).toEqual(find(plain, q, query))
     }
 })
 
@@ -211,5 +216,6 @@ test.each([
   ]
   const shop = openCatalog(titled('deck', 'Jumper', { variants }))
   const { total, matchedVariants } = shop.lists.page({ q, sort: 'relevance', limit: 5, ...more })
-  expect([total, matchedVariants['deck']]).toEqual([1, id])
+  expect(total).toBe(1)
+  expect(matchedVariants['deck']).toEqual(id)
 })

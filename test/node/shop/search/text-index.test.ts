@@ -103,7 +103,8 @@ test('only the start of a very long description is indexed', () => {
   const style = 'x'.repeat(descriptionLengthMax)
   const description = `<p style="${style}">first ${'. '.repeat(descriptionLengthMax)} last</p>`
   put(shop, product('a', 1, { description }))
-  expect([search(shop, 'first').total, search(shop, 'last').total]).toEqual([1, 0])
+  expect(search(shop, 'first').total).toBe(1)
+  expect(search(shop, 'last').total).toBe(0)
 })
 
 test('every language accepts any text', async () => {

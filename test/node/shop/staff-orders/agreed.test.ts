@@ -20,11 +20,9 @@ describe('an edit', () => {
     const reduction: OrderChange = { to: 'refunded', lines: [{ line: 1, quantity: 0, amount: 3_000 }] }
     const id = shop.change(shop.create({ vase: 1, book: 1 }, free), 'paid', reduction)
     shop.edit(id, { vase: 1 })
-    expect([shop.balance(id), shop.sumDocuments(id), shop.stock('book')]).toEqual([
-      -7_000,
-      { 19: 10_000, 7: 0 },
-      10,
-    ])
+    expect(shop.balance(id)).toBe(-7_000)
+    expect(shop.sumDocuments(id)).toEqual({ 19: 10_000, 7: 0 })
+    expect(shop.stock('book')).toBe(10)
     // Nothing was charged, so the invoice stays.
     expect(shop.listDocuments(id).map(({ total }) => total)).toEqual([20_000, 3_000, 7_000])
   })
@@ -49,7 +47,9 @@ describe('an edit', () => {
     for (const units of [10, 10, 1]) shop.edit(coded, { vase: units })
     expect(shop.get(coded).history.filter(({ status }) => status === 'edited')).toHaveLength(2)
     for (const units of [2, 1]) shop.edit(reduced, { book: units })
-    expect([shop.balance(coded), shop.balance(reduced), shop.stock('vase')]).toEqual([0, 0, 9])
+    expect(shop.balance(coded)).toBe(0)
+    expect(shop.balance(reduced)).toBe(0)
+    expect(shop.stock('vase')).toBe(9)
   })
 
   test('leaves the price of what has shipped, and says so', () => {
@@ -85,12 +85,10 @@ describe('an edit', () => {
       shop.change(id, 'paid', { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
       expect(() => shop.edit(id, { M: 1 })).toThrow('1 × mug has shipped')
       shop.edit(id, { mug: 1, M: 1 })
-      expect([shop.balance(id), countUnshipped(shop.get(id)), shop.stock('S'), shop.stock('M')]).toEqual([
-        0,
-        [0, 0, 1],
-        10,
-        9,
-      ])
+      expect(shop.balance(id)).toBe(0)
+      expect(countUnshipped(shop.get(id))).toEqual([0, 0, 1])
+      expect(shop.stock('S')).toBe(10)
+      expect(shop.stock('M')).toBe(9)
       shop.change(id, 'shipped', 'refunded')
       expect(shop.sumDocuments(id)).toEqual({ 19: 0 })
     },
@@ -122,7 +120,8 @@ describe('an exchange', () => {
       const shop = new LedgerShop({ pricesIncludeTax })
       for (let amount = 1_000; amount < 1_005; amount += 1) {
         const id = shop.change(shop.create({ S: 1 }), 'paid', 'shipped', { to: 'refunded', amount })
-        expect([shop.balance(shop.exchange(id, { M: 1 })), shop.balance(id)]).toEqual([0, 0])
+        expect(shop.balance(shop.exchange(id, { M: 1 }))).toBe(0)
+        expect(shop.balance(id)).toBe(0)
       }
     },
   )
@@ -132,7 +131,8 @@ describe('an exchange', () => {
     const id = shop.change(shop.create({ S: 1 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
     const changes = [replace('shirt', { variants: [variant('M', 4_000)] })]
     shop.run({ kind: 'catalog.write', changes, by: 'test' })
-    expect([shop.balance(shop.exchange(id, { M: 1 })), shop.balance(id)]).toEqual([0, 0])
+    expect(shop.balance(shop.exchange(id, { M: 1 }))).toBe(0)
+    expect(shop.balance(id)).toBe(0)
   })
 
   test.for([
@@ -147,10 +147,8 @@ describe('an exchange', () => {
       if (isPaidFirst) pay()
       const second = shop.exchange(first, { [item]: 1 })
       if (!isPaidFirst) pay()
-      expect([[first, second].map((id) => shop.balance(id)), shop.get(second).status]).toEqual([
-        balances,
-        status,
-      ])
+      expect([first, second].map((id) => shop.balance(id))).toEqual(balances)
+      expect(shop.get(second).status).toEqual(status)
     }
   })
 
@@ -172,7 +170,9 @@ describe('an exchange', () => {
     const first = shop.change(shop.create({ S: 3 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
     shop.change(first, { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 100 }] })
     const second = shop.exchange(first, { M: 1 })
-    expect([shop.get(second).total, shop.balance(first), shop.balance(second)]).toEqual([2_967, 0, 0])
+    expect(shop.get(second).total).toBe(2_967)
+    expect(shop.balance(first)).toBe(0)
+    expect(shop.balance(second)).toBe(0)
   })
 
   test.for(['DE', 'CA'])(
@@ -188,9 +188,11 @@ describe('an exchange', () => {
         shop.change(first, 'paid', 'shipped')
         const exchange = { order: first, lines: [{ line: 0, quantity: 1 }] }
         const second = shop.create({}, { lines: [priced('mug', price)], exchange })
-        expect([shop.balance(first), shop.balance(second)], `${price}`).toEqual([0, 0])
+        expect(shop.balance(first), `${price}`).toBe(0)
+        expect(shop.balance(second), `${price}`).toBe(0)
         shop.change(second, 'shipped', { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
-        expect([shop.balance(first), shop.balance(second)], `${price}`).toEqual([-shop.get(second).total, 0])
+        expect(shop.balance(first), `${price}`).toEqual(-shop.get(second).total)
+        expect(shop.balance(second), `${price}`).toBe(0)
       }
     },
   )

@@ -33,10 +33,10 @@ function expectSums({ voter: { shop }, orders }: RandomShop): void {
   const all = orders.map((order) => ({ ...order, ...getLedger(order) }))
   const sales = all.filter(({ status }) => isSale(status))
   const { hours } = summarize(shop, '2026')
-  expect([sum(hours.map(({ placed }) => placed)), sum(hours.map(({ total }) => total))]).toEqual([
-    sales.length,
+  expect(sum(hours.map(({ placed }) => placed))).toEqual(sales.length)
+  expect(sum(hours.map(({ total }) => total))).toEqual(
     sum(sales.map(({ total, credited }) => total - credited)),
-  ])
+  )
   const total = (list: typeof all) => {
     return { orders: list.length, amount: sum(list.map(({ balance }) => Math.abs(balance))) }
   }

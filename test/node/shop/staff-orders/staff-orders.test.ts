@@ -85,10 +85,8 @@ describe('a new order', () => {
     const { create } = await startShop({ payWithinHours: 48, payOnlineWithinMinutes: 30 })
     const own = { shippingMethod: 'Courier', shippingPrice: 2_000, paymentMethod: 'online' } as const
     const order = await create({ lines: [lamps(1)], contact: { country: 'FR' }, ...own })
-    expect([order.total, Date.parse(order.payBy!) - Date.parse(order.createdAt)]).toEqual([
-      3_000,
-      48 * hourMs,
-    ])
+    expect(order.total).toBe(3_000)
+    expect(Date.parse(order.payBy!) - Date.parse(order.createdAt)).toEqual(48 * hourMs)
   })
 })
 
@@ -99,10 +97,8 @@ describe('an edit', () => {
     await change(id, { to: 'paid' })
     for (const _ of [1, 2]) await edit(id, { lines: [shades(4), lamps(1)] }, 3)
     expect(ledger(id)).toMatchObject({ status: 'placed', balance: 200 })
-    expect([count(), await documents()]).toEqual([
-      [4, 1, 0],
-      [2_090, -2_090, 2_290],
-    ])
+    expect(count()).toEqual([4, 1, 0])
+    expect(await documents()).toEqual([2_090, -2_090, 2_290])
     expect(getOrderAtRevision(get(id), 3)).toMatchObject({
       status: 'paid',
       total: 2_090,
@@ -110,7 +106,8 @@ describe('an edit', () => {
     })
     expect(await edit(id, { lines: [lamps(1)] })).toMatchObject({ status: 'paid', payment: 'refund-due' })
     await change(id, { to: 'cancelled' })
-    expect([count(), ledger(id).balance]).toEqual([[5, 5, 0], -2_090])
+    expect(count()).toEqual([5, 5, 0])
+    expect(ledger(id).balance).toBe(-2_090)
   })
 
   test('is remembered only if it changes something', async () => {
@@ -129,11 +126,10 @@ describe('an edit', () => {
     const { cluster, api, create, edit, count } = await startShop()
     const { id } = await create({ lines: [lamps(1)], discountCode: 'TEN' })
     await cluster.run(putCode(api, 'TEN', { value: { type: 'percent', percent: '50' }, isEnabled: false }))
-    expect([(await edit(id, { lines: [lamps(2)] })).total, count()]).toEqual([2_290, [3, 5, 1]])
-    expect([(await edit(id, { lines: [lamps(2)], discountCode: null })).total, count()]).toEqual([
-      2_490,
-      [3, 5, 0],
-    ])
+    expect((await edit(id, { lines: [lamps(2)] })).total).toBe(2_290)
+    expect(count()).toEqual([3, 5, 1])
+    expect((await edit(id, { lines: [lamps(2)], discountCode: null })).total).toBe(2_490)
+    expect(count()).toEqual([3, 5, 0])
   })
 
   test('keeps goodwill and credited shipping, and does not restock credited units again', async () => {
@@ -208,7 +204,8 @@ describe('an exchange', () => {
     await change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
     await create({ lines: [shades(4)], exchange: returning(id) })
     await expect(create({ lines: [shades(1)], exchange: returning(id) })).rejects.toThrow('has shipped')
-    expect([get(id).status, countUnshipped(get(id))]).toEqual(['paid', [1]])
+    expect(get(id).status).toBe('paid')
+    expect(countUnshipped(get(id))).toEqual([1])
   })
 
   test('gives its money back to the first order, even through another exchange', async () => {

@@ -61,9 +61,11 @@ test('an order for more than is left takes nothing, says what is left, and keeps
   await customer.add('LAMP', 3)
   const shortages = [{ sku: 'LAMP', requested: 3, available: 2 }]
   expect((await customer.place('a')).order).toMatchObject({ reason: 'out-of-stock', shortages })
-  expect([customer.items(), await countLamps(cluster)]).toEqual([{ LAMP: 3, SHADE: 1 }, 2])
+  expect(customer.items()).toEqual({ LAMP: 3, SHADE: 1 })
+  expect(await countLamps(cluster)).toBe(2)
   await setLamps(cluster, 2, true)
-  expect([(await customer.place('b')).order.status, await countLamps(cluster)]).toEqual(['placed', -1])
+  expect((await customer.place('b')).order.status).toBe('placed')
+  expect(await countLamps(cluster)).toBe(-1)
 })
 
 test('refusing a sold-out variant adds no log entry, and the buyer of the last unit can retry', async () => {
@@ -77,7 +79,9 @@ test('refusing a sold-out variant adds no log entry, and the buyer of the last u
   const proposed = vi.spyOn(buyer.home.parts.log, 'propose')
   const shortages = [{ sku: 'LAMP', requested: 1, available: 0 }]
   await expect(late.place('a')).rejects.toMatchObject({ code: 'out-of-stock', data: { shortages } })
-  expect([proposed.mock.calls, late.decided().length, late.items()]).toEqual([[], 1, { LAMP: 1 }])
+  expect(proposed.mock.calls).toEqual([])
+  expect(late.decided().length).toBe(1)
+  expect(late.items()).toEqual({ LAMP: 1 })
   expect((await buyer.place('a')).order).toEqual(order)
   await buyer.add()
   expect((await buyer.place('a')).order).toEqual(order)
@@ -108,7 +112,8 @@ test('a pending order is refused if its variant sold out, since a retry may have
   await setLamps(cluster, 1)
   cluster.heal()
   await cluster.waitFor('the order is decided', () => customer.decided().length === 1)
-  expect([customer.decided()[0]?.reason, await countLamps(cluster)]).toEqual(['out-of-stock', 1])
+  expect(customer.decided()[0]?.reason).toBe('out-of-stock')
+  expect(await countLamps(cluster)).toBe(1)
 })
 
 test('cancellation, expiry and a credit with restock give units back, once', async () => {
@@ -119,7 +124,8 @@ test('cancellation, expiry and a credit with restock give units back, once', asy
   const buy = async (key: string) => {
     await customer.add('LAMP', 2)
     const { order } = await customer.place(key)
-    expect([order.status, await countLamps(cluster)]).toEqual(['placed', 0])
+    expect(order.status).toBe('placed')
+    expect(await countLamps(cluster)).toBe(0)
     expect(await isEverywhere(cluster, true)).toBe(true)
     return order.id
   }

@@ -7,8 +7,10 @@ import en from '../../../../../http/i18n/en.json' with { type: 'json' }
 
 test('every language has every message, with the same placeholders', () => {
   expect(languageTags).toEqual(expect.arrayContaining(['de', 'es', 'fr', 'it', 'nl']))
-  for (const tag of languageTags)
-    expect([tag, listLanguageProblems(readLanguage(tag).messages)]).toEqual([tag, []])
+  for (const tag of languageTags) {
+    expect(tag).toEqual(tag)
+    expect(listLanguageProblems(readLanguage(tag).messages)).toEqual([])
+  }
 })
 
 test('the check names missing, unknown and broken messages', () => {
@@ -31,7 +33,8 @@ test('texts claim a locale only if Souk speaks its language, or the merchant has
 
 test('money and dates follow the locale, and overrides replace built-in messages', () => {
   const i18n = new I18n('de-AT', () => 2, { 'frame.cart': 'Wagerl' })
-  expect([i18n.t('frame.cart'), i18n.t('frame.search')]).toEqual(['Wagerl', 'Suchen'])
+  expect(i18n.t('frame.cart')).toBe('Wagerl')
+  expect(i18n.t('frame.search')).toBe('Suchen')
   expect(i18n.money(123_456, 'EUR').replace(/\s/, ' ')).toBe('€ 1.234,56')
   expect(i18n.day('2026-12-24T12:00:00Z')).toBe('24. Dezember 2026')
   expect(new I18n('pl', () => 2).t('frame.cart')).toBe('Cart')

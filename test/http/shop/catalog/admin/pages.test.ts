@@ -45,10 +45,8 @@ test('the list links to each product’s form, drafts too; saving it unedited ch
     const { status, text } = await get(`/admin/products/${handle}`)
     expect(status).toBe(200)
     const saved = await post(`/admin/products/${handle}`, readFormFields(text))
-    expect([saved.status, saved.headers.get('location')]).toEqual([
-      303,
-      `/admin/products/${handle}?saved=true`,
-    ])
+    expect(saved.status).toBe(303)
+    expect(saved.headers.get('location')).toEqual(`/admin/products/${handle}?saved=true`)
     expect(await product(handle)).toEqual(before)
   }
   expect(app.node.catalog.version()).toBe(4)
@@ -191,7 +189,8 @@ test('a new product needs an unused handle', async () => {
   expect(taken.status).toBe(400)
   expect(taken.text).toContain('value="Vase"')
   const made = await post('/admin/new', { ...filled, handle: 'vase' })
-  expect([made.status, made.headers.get('location')]).toEqual([303, '/admin/products/vase?saved=true'])
+  expect(made.status).toBe(303)
+  expect(made.headers.get('location')).toBe('/admin/products/vase?saved=true')
   expect(await product('vase')).toMatchObject({
     status: 'draft',
     variants: [{ sku: 'VASE', price: { amount: 1_250 } }],

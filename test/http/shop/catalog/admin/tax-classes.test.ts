@@ -34,7 +34,8 @@ test('the form offers the classes of the tax rates, and an order is taxed by the
   }
   expect(rates()).toBe(238)
   expect((await clerk.post(path, { ...(await open()), 'taxClass.1': 'books' })).status).toBe(303)
-  expect([classes(), rates()]).toEqual([[null, 'books'], 226])
+  expect(classes()).toEqual([null, 'books'])
+  expect(rates()).toBe(226)
   expect((await clerk.get(path)).text).toMatch(/Tax class of SHIRT-M<\/strong>: Standard → books/)
   const review = await clerk.post(path, { ...(await open()), 'all.taxClass': 'tax-class:books' })
   await clerk.post(path, readFormFields(review.text, 'product-edit'))

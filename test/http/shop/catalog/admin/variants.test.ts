@@ -264,7 +264,8 @@ test.each([
   const second = await first.submit({ 'price.0': 'free', 'option.0': 'Z', step: 'page.2' })
   const found = await second.submit({ 'barcode.50': '50', 'remove.51': 'yes', filter: 'sku-2047' })
   const refused = await (await found.submit({ 'all.price': '7' })).submit()
-  expect([refused.status, refused.fields['price.0']]).toEqual([400, 'free'])
+  expect(refused.status).toBe(400)
+  expect(refused.fields['price.0']).toBe('free')
   for (const { text, fields } of [first, second, found, refused]) {
     expect(text.length).toBeLessThan(600_000)
     expect(Object.keys(fields).length).toBeLessThan(1_000)

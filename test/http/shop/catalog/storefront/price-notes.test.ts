@@ -43,8 +43,10 @@ async function setUp() {
 
 test('the unit price stands beside the price everywhere, in the shop’s language', async () => {
   const { app, browser, read } = await setUp()
-  for (const path of [list, '/suggestions?q=tea', '/products/tea?variant=S', '/cart', '/checkout'])
-    expect([path, await read(path)]).toEqual([path, expect.stringContaining('$19.60/kg')])
+  for (const path of [list, '/suggestions?q=tea', '/products/tea?variant=S', '/cart', '/checkout']) {
+    expect(path).toEqual(path)
+    expect(await read(path)).toEqual(expect.stringContaining('$19.60/kg'))
+  }
   const pricePerUnit = { price: { ...usd(1_960), digits: 2 }, referenceValue: 1, referenceUnit: 'kg' }
   expect((await browser.get('/api/cart')).json).toMatchObject({ items: [{ pricePerUnit }] })
   expect((await browser.get('/api/suggestions?q=tea')).json).toMatchObject({ products: [{ pricePerUnit }] })
@@ -86,7 +88,8 @@ test('the product form sets, keeps and clears a measurement, and keeps invalid i
     ['reference', '0.5 kg'],
   ] as const) {
     const { status, text } = await save({ [`${input}.1`]: typed })
-    expect([status, readFormFields(text, 'product-edit')[`${input}.1`]]).toEqual([400, typed])
+    expect(status).toBe(400)
+    expect(readFormFields(text, 'product-edit')[`${input}.1`]).toEqual(typed)
     expect(text).toContain(`id="error-${input}-1"`)
   }
   await save({ 'price.0': '16' })
@@ -114,7 +117,8 @@ test.each([
   const titles = ['total measure', 'total measure unit', 'base measure', 'base measure unit']
   const body = `SKU,${titles.map((title) => `Unit price ${title}`).join()}\nS,${cells}\n`
   const { json } = await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
-  expect([measurements(), json['warnings']?.length ?? 0]).toEqual([[grams(1_000), expected], warnings])
+  expect(measurements()).toEqual([grams(1_000), expected])
+  expect(json['warnings']?.length ?? 0).toEqual(warnings)
 })
 
 test('the notes follow the rates and the variant, and link to the shipping policy', async () => {

@@ -93,6 +93,8 @@ test('the home page and categories are indexable, but searches, filters and the 
     !(await fetchFrom(app, path, { headers: browser })).text.includes('name="robots" content="noindex"')
   const kept = ['/', '/products', '/products?category=lamps', '/?category=lamps', '/products/lamp']
   const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/login', '/nothing']
-  for (const path of [...kept, ...left])
-    expect([path, await isKept(path)]).toEqual([path, kept.includes(path)])
+  for (const path of [...kept, ...left]) {
+    expect(path).toEqual(path)
+    expect(await isKept(path)).toEqual(kept.includes(path))
+  }
 })

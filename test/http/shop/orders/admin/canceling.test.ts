@@ -25,8 +25,10 @@ test('a bulk cancellation restocks once, and spares an order paid since the conf
   const confirm = await select(app, 'cancel', [one, two, paid])
   expect(await read(app, 'stock/SHIRT-S')).toMatchObject({ quantity: 4 })
   await app.node.orders.change(paid.id, { to: 'paid', reference: 'p' })
-  for (const { status, text } of [await confirm(), await confirm()])
-    expect([status, text]).toEqual([409, expect.stringMatching(/2 of 3 orders canceled[^]*S-000003/)])
+  for (const { status, text } of [await confirm(), await confirm()]) {
+    expect(status).toBe(409)
+    expect(text).toEqual(expect.stringMatching(/2 of 3 orders canceled[^]*S-000003/))
+  }
   expect(await read(app, 'stock/SHIRT-S')).toMatchObject({ quantity: 8 })
   expect((await readMails(app)).filter(({ subject }) => subject.includes('canceled'))).toHaveLength(2)
 })

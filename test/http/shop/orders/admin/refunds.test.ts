@@ -137,17 +137,16 @@ test('nothing is refunded that the summary did not show, or from a stale page', 
 test('a restocking fee is kept after shipping, up to the items’ value, until a full refund', async () => {
   const { clerk, path, review, send, show, read } = await setUp(31_089)
   const early = await send('/refunds', { reference: 'r', lines: [{ line: 0, quantity: 1 }], fee: usd(100) })
-  expect([early.status, await show(`${path}/refund`)]).toEqual([
-    409,
-    expect.not.stringContaining('Restocking'),
-  ])
+  expect(early.status).toBe(409)
+  expect(await show(`${path}/refund`)).toEqual(expect.not.stringContaining('Restocking'))
   await send('', { status: 'shipped' }, 'PATCH')
   const excess = await send('/credits', {
     reference: 'c',
     lines: [{ line: 0, quantity: 1 }],
     fee: usd(11_700),
   })
-  expect([excess.status, excess.json['max']]).toEqual([409, 11_699])
+  expect(excess.status).toBe(409)
+  expect(excess.json['max']).toBe(11_699)
   expect((await review({ 'quantity-0': '1', fee: '117' })).summary).toContain('Enter at most $116.99')
   const { summary, fields } = await review({ 'quantity-0': '1', fee: '10', reference: 're' })
   expect(summary).toContain('Items $116.99 Restocking fee −$10.00 Tax $10.70 Refund total $117.69')
@@ -164,7 +163,8 @@ test('the return of an unpaid order is a credit, and takes it out of the sales f
   const { summary, fields } = await review({ restock: 'false' }, '?all=true')
   expect(summary).toContain('Credit total $310.89 No money is sent back. The customer then owes $0.00.')
   expect((await clerk.post(`${path}/refund`, fields)).status).toBe(303)
-  expect([await show(path), await countLamps()]).toEqual([expect.stringContaining('S-000001 Returned'), 8])
+  expect(await show(path)).toEqual(expect.stringContaining('S-000001 Returned'))
+  expect(await countLamps()).toBe(8)
   expect((await clerk.get(`${path}/refund`)).status).toBe(303)
   expect(await show('/admin')).not.toContain('$310.89')
 })
@@ -175,7 +175,8 @@ test('a canceled order is refunded from its page, but not by more than was paid'
   const form = { ...readFormFields((await clerk.get(path)).text, 'refunded'), reference: 're' }
   expect((await clerk.post(path, { ...form, amount: '100.01' })).text).toContain('Enter at most $100.00.')
   await clerk.post(path, form)
-  expect([(await read())['status'], await countLamps()]).toEqual(['refunded', 8])
+  expect((await read())['status']).toBe('refunded')
+  expect(await countLamps()).toBe(8)
 })
 
 test('an address is corrected by its country’s rules', async () => {

@@ -80,7 +80,9 @@ test('an error names the field and its limit, and changes nothing', async () => 
   ]
   for (const [route, body, status, path, max] of wrong) {
     const { json } = await send(route, { reference: 'new', ...body })
-    expect([json['status'], json['errors']?.[0]?.['path'], json['max']]).toEqual([status, path, max])
+    expect(json['status']).toEqual(status)
+    expect(json['errors']?.[0]?.['path']).toEqual(path)
+    expect(json['max']).toEqual(max)
   }
   expect((await read())['history']).toHaveLength(3)
 })
@@ -101,7 +103,8 @@ test('crediting all of an unpaid order cancels it, and counts as a cancellation'
 test('a cancellation can keep the units out of stock, and can be repeated', async () => {
   const { send, countLamps } = await startPricedShop()
   const first = await send('/cancel', { restock: false })
-  expect([first.json['status'], (await send('/cancel', {})).json]).toEqual(['cancelled', first.json])
+  expect(first.json['status']).toBe('cancelled')
+  expect((await send('/cancel', {})).json).toEqual(first.json)
   expect(await countLamps()).toBe(8)
 })
 

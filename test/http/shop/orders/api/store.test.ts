@@ -66,7 +66,8 @@ describe('a read without a quorum', () => {
     }
     // An explicit local read is never marked stale.
     const local = await fetchFrom(app, '/api/admin/orders?local=true', { headers: asAdmin })
-    expect([local.headers.get('souk-stale'), local.json['stale']]).toEqual([null, undefined])
+    expect(local.headers.get('souk-stale')).toBeNull()
+    expect(local.json['stale']).toBeUndefined()
     const headers = { cookie: `souk_session=${token}` }
     for (const path of ['/orders', `/orders/${order?.id}`])
       expect((await fetchFrom(app, path, { headers })).text).toContain('may be out of date')
@@ -96,8 +97,10 @@ describe('the admin order list', () => {
       'q=',
       'user=%20',
       `q=${'x'.repeat(300)}`,
-    ])
-      expect([query, (await find(query)).status]).toEqual([query, 400])
+    ]) {
+      expect(query).toEqual(query)
+      expect((await find(query)).status).toBe(400)
+    }
   })
 })
 
@@ -150,7 +153,8 @@ describe('exports', () => {
       .trimEnd()
       .split('\n')
       .map((line) => (JSON.parse(line) as { id: string }).id)
-    expect([ids.length, new Set(ids).size]).toEqual([451, 451])
+    expect(ids.length).toBe(451)
+    expect(new Set(ids).size).toBe(451)
     expect((await fetchFrom(app, '/api/admin/orders/export', { token })).status).toBe(403)
     expect((await fetchFrom(app, '/api/admin/orders/export')).status).toBe(401)
     expect((await fetchFrom(app, '/api/admin/orders/export?format=xml', { headers: asAdmin })).status).toBe(

@@ -15,7 +15,8 @@ describe('the initial Raft configuration', () => {
     stores.log.bootstrap(clusterId)
     // A single write creates the cluster. The next start completes whatever a crash interrupted.
     prepareStores(stores)
-    expect([stores.shop.clusterId(), stores.local.clusterId()]).toEqual([clusterId, clusterId])
+    expect(stores.shop.clusterId()).toEqual(clusterId)
+    expect(stores.local.clusterId()).toEqual(clusterId)
     expect(stores.shop.replicationMode()).toBe('log')
     const self = stores.log.identity().memberId
     expect(stores.shop.applied()).toEqual({ index: 0, term: 0, config: { voters: [self], learners: [] } })
@@ -49,11 +50,9 @@ describe('a snapshot that was installed before the log was reset', () => {
     stores.shop.setApplied({ index: 5, term: 2, config })
     stores.shop.setReplicationMode(feed)
     prepareStores(stores)
-    expect([stores.log.lastIndex(), stores.log.termAt(5), stores.shop.replicationMode()]).toEqual([
-      5,
-      2,
-      feed,
-    ])
+    expect(stores.log.lastIndex()).toBe(5)
+    expect(stores.log.termAt(5)).toBe(2)
+    expect(stores.shop.replicationMode()).toEqual(feed)
   })
 })
 
@@ -71,10 +70,14 @@ describe('a shop.db that follows the log again', () => {
     gossip(stores)
     stores.shop.startFromLog()
     const { shop } = stores
-    expect([shop.members.all(), shop.members.version(), shop.currency.code()]).toEqual([[], 0, null])
-    expect([stores.shop.replicationMode(), stores.shop.applied().index]).toEqual(['log', 0])
+    expect(shop.members.all()).toEqual([])
+    expect(shop.members.version()).toBe(0)
+    expect(shop.currency.code()).toBeNull()
+    expect(stores.shop.replicationMode()).toBe('log')
+    expect(stores.shop.applied().index).toBe(0)
     const begun = new TestStateMachine(stores.shop).begin()
-    expect([shop.members.version(), begun.index]).toEqual([1, 1])
+    expect(shop.members.version()).toBe(1)
+    expect(begun.index).toBe(1)
   })
 
   test('forgets the newest revision of the settings that it pulled', () => {
@@ -95,6 +98,7 @@ describe('a shop.db that follows the log again', () => {
     })
     gossip(stores)
     prepareStores(stores)
-    expect([stores.shop.replicationMode(), stores.shop.members.all()]).toEqual(['broadcast', [member]])
+    expect(stores.shop.replicationMode()).toBe('broadcast')
+    expect(stores.shop.members.all()).toEqual([member])
   })
 })

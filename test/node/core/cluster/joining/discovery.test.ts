@@ -55,7 +55,8 @@ test('three nodes create one cluster despite crashes and partitions', { tags: 's
       cluster.network.heal()
       for (const host of cluster.hosts) host.incarnation?.disk.clearFaults()
       expect(await cluster.boot(waitTimeoutMs), `seed ${seed}`).toBe(true)
-      expect([getClusterIds(cluster).length, cluster.violations], `seed ${seed}`).toEqual([1, []])
+      expect(getClusterIds(cluster).length, `seed ${seed}`).toBe(1)
+      expect(cluster.violations, `seed ${seed}`).toEqual([])
     } catch (error) {
       console.error(cluster.events.slice(-60).join('\n'))
       throw error
@@ -77,14 +78,13 @@ test('nodes that share one host name in --join create one cluster once it resolv
       cluster.network.names.set('souk:7000', addresses.slice(0, found))
       for (const host of cluster.hosts) host.start()
       await cluster.runFor(10_000)
-      expect([getClusterIds(cluster), first.api.cluster.ready().reason]).toEqual([
-        [],
-        expect.stringContaining(reason),
-      ])
+      expect(getClusterIds(cluster)).toEqual([])
+      expect(first.api.cluster.ready().reason).toEqual(expect.stringContaining(reason))
     }
     cluster.network.names.set('souk:7000', addresses)
     expect(await cluster.boot(waitTimeoutMs)).toBe(true)
-    expect([getClusterIds(cluster).length, cluster.violations]).toEqual([1, []])
+    expect(getClusterIds(cluster).length).toBe(1)
+    expect(cluster.violations).toEqual([])
   } finally {
     cluster.close()
   }

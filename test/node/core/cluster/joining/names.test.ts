@@ -80,8 +80,6 @@ test('a replaceable member that returns with its data keeps its name', async () 
   const second = addHostWithSameName(cluster, real)
   second.start()
   await cluster.runFor(20_000)
-  expect([findMemberId(cluster, real), getReadyReason(second)]).toEqual([
-    real.id,
-    expect.stringContaining('belongs to'),
-  ])
+  expect(findMemberId(cluster, real)).toEqual(real.id)
+  expect(getReadyReason(second)).toEqual(expect.stringContaining('belongs to'))
 })

@@ -40,7 +40,8 @@ test('a backup restored twice, then an older one, and a restored shop’s backup
   for (const shop of shops) numbers.push(await sellLamp(shop))
   expect(numbers.slice(0, 2)).toEqual(['S-000002', expect.stringMatching(/^S-\d{12}$/)])
   const record = await recordTimelines(shops.map((shop, index) => probeCluster(`shop ${index}`, shop)))
-  expect([record.resumptions.length, checkTimelines(record)]).toEqual([40, []])
+  expect(record.resumptions.length).toBe(40)
+  expect(checkTimelines(record)).toEqual([])
   // Catalog versions and log indexes are used as ETags.
   const views = shops.map((shop) => first(shop).api.cluster.view())
   for (const values of [views.map(({ catalog }) => catalog.version), views.map((view) => view.appliedIndex)])

@@ -1,6 +1,6 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
-import { z } from '@hono/zod-openapi'
+import { z } from 'zod'
 import { omitUndefined } from '../id-schemas.ts'
 import { isCleanText } from '../ids.ts'
 import { presets } from './presets.ts'

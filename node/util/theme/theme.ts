@@ -1,6 +1,6 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
-import { z } from '@hono/zod-openapi'
+import { z } from 'zod'
 import { type FieldError, requireValid } from '../field-errors.ts'
 import { omitUndefined, text } from '../id-schemas.ts'
 import { withValues } from '../message.ts'

@@ -117,10 +117,8 @@ test('an import from WooCommerce keeps the links by id, by WordPress’s slug an
 14,variation,,Cap - Red,1,5,id:13,Color,Red
 15,variation,,Cap - Light Blue,1,5,id:13,Color,Light Blue
 `
-  {
-    expect((await load(file, '?dryRun=true')).redirectsCreated).toBe(4)
-    expect((await load(file)).redirectsCreated).toBe(4)
-  }
+  expect((await load(file, '?dryRun=true')).redirectsCreated).toBe(4)
+  expect((await load(file)).redirectsCreated).toBe(4)
   const bread = `/products/${encodeURIComponent('smørrebrødtm-1-5-kg')}`
   const expected = {
     '/?p=12': bread,

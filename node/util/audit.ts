@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** The most changed fields that one entry lists. */
+/** The most changed fields that the history of a product, or a preview, lists. */
 export const fieldChangesMax = 20
-/** The length limit of a recorded value. Longer ones are truncated, because they are only displayed. */
+/** The length limit of a field's path, and of a value whose whole text is recorded elsewhere. */
 const textLengthMax = 200
 
 /** Schema of a changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
@@ -57,8 +57,10 @@ export function limitChanges(all: FieldChange[]): FieldChange[] {
 /** The fields by which the objects of a list are told apart. */
 const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'taxClass']
 
-/** How much of their common start two texts keep. */
+/** How much of their common start and end two texts keep. */
 const contextLength = 100
+/** With more changed fields, their paths would outweigh their values, so whole top-level fields are listed. */
+const pathsMax = 1_000
 
 function isNested(value: unknown): value is object {
   if (Array.isArray(value)) return value.length === 0 || value.some(isNested)
@@ -86,36 +88,43 @@ function format(value: unknown): string | null {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** Only the start of a value is kept, so long texts begin shortly before their first difference. */
+/**
+ * Returns a change with all of the new text that differs. Of the old text it keeps only the start of that
+ * part, because an earlier entry has it. So an entry is never much larger than the value that was written.
+ */
 function toChange(field: string, before: string | null, after: string | null): FieldChange {
-  if (before === null || after === null) return fieldChange(field, before, after)
-  let common = 0
-  while (common < before.length && before[common] === after[common]) common += 1
+  if (before === null || after === null) return { ...fieldChange(field, before, null), after }
+  const shorter = Math.min(before.length, after.length)
+  let [start, end] = [0, 0]
+  while (start < shorter && before[start] === after[start]) start += 1
+  while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end += 1
+  const [skippedStart, skippedEnd] = [Math.max(0, start - contextLength), Math.max(0, end - contextLength)]
   const cut = (value: string): string =>
-    common > contextLength ? `…${value.slice(common - contextLength).toWellFormed()}` : value
-  return fieldChange(field, cut(before), cut(after))
+    (skippedStart > 0 ? '…' : '') +
+    value.slice(skippedStart, value.length - skippedEnd).toWellFormed() +
+    (skippedEnd > 0 ? '…' : '')
+  return { ...fieldChange(field, cut(before), null), after: cut(after) }
 }
 
 type Difference = [path: readonly string[], before: string | null, after: string | null]
 
-function* compare(path: readonly string[], before: unknown, after: unknown): Generator<Difference> {
+function* compare(path: readonly string[], before: unknown, after: unknown, depthMax: number): Generator<Difference> {
   const [was, is] = [format(before), format(after)]
   if (was === is) return
-  if ((was !== null && !isNested(before)) || (is !== null && !isNested(after))) return yield [path, was, is]
+  const isPlain = (was !== null && !isNested(before)) || (is !== null && !isNested(after))
+  if (isPlain || path.length === depthMax) return yield [path, was, is]
   const [old, now] = [listFields(before), listFields(after)]
   for (const name of new Set([...old.keys(), ...now.keys()]))
-    yield* compare([...path, name], old.get(name), now.get(name))
+    yield* compare([...path, name], old.get(name), now.get(name), depthMax)
 }
 
-/** Lists the first fields that differ, by their paths. Those in `secretFields` have no values. */
+/** Lists all fields that differ, by their paths. Those in `secretFields` have no values. */
 export function diffValues(before: unknown, after: unknown, secretFields: SecretFields = []): FieldChange[] {
   const isSecret = ([first = '']: readonly string[]) => secretFields === 'all' || secretFields.includes(first)
-  const changes = compare([], before, after)
-    .take(fieldChangesMax + 1)
-    .map(([path, was, is]) =>
-      isSecret(path) ? fieldChange(path.join('.'), null, null) : toChange(path.join('.'), was, is),
-    )
-  return limitChanges([...changes])
+  const all = [...compare([], before, after, Infinity).take(pathsMax + 1)]
+  return (all.length > pathsMax ? [...compare([], before, after, 1)] : all).map(([path, was, is]) =>
+    isSecret(path) ? fieldChange(path.join('.'), null, null) : toChange(path.join('.'), was, is),
+  )
 }
 
 /** Describes the change of a value, which is null while it does not exist. Equal values give no entry. */

@@ -10,7 +10,7 @@ import { adminPage, nonEmptyQuery } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { dateRange, listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
 import { itemList, nextPageLink, select } from '../../core/ui/components.ts'
-import type { Choice } from '../../core/ui/forms/fields.ts'
+import { type Choice, disclosure } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productLink } from '../catalog/paths.ts'
@@ -19,6 +19,7 @@ import { auditQuery, listEntries } from './api.ts'
 import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from './labels.ts'
 
 const path = '/admin/audit-log'
+const unfoldedLengthMax = 3_000
 
 /** Matches the fields that hold an amount. */
 const amountField =
@@ -37,6 +38,14 @@ function changeHtml({ i18n, node }: AppContext, { field, before, after }: FieldC
     ${before === null && after === null ? t('(value not recorded)') : values}`
 }
 
+/** Renders the changes of an entry. Many or long ones are folded away, but none is left out. */
+function changesHtml(shop: AppContext, changes: readonly FieldChange[]): Html | '' {
+  if (changes.length === 0) return ''
+  const list = itemList(changes.map((change) => changeHtml(shop, change)))
+  if (JSON.stringify(changes).length <= unfoldedLengthMax) return list
+  return disclosure(t('{count, plural, one {# field} other {# fields}}', { count: changes.length }), list)
+}
+
 function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string {
   if (action.startsWith('order.')) return html`<a href="${orderHref(subjectId as OrderId)}">${subject}</a>`
   if (/^(export|setting|customer)\./.test(action) && Object.hasOwn(subjects, subject))
@@ -53,7 +62,7 @@ function toRow(shop: AppContext, entry: AuditEntry) {
   return [
     html`${actor.name}${kind}<small><time datetime="${at}">${shop.branding.admin.time(at)}</time></small>`,
     html`${label(nouns, noun)} ${subjectHtml(entry)}<small>${label(verbs, verb)}</small>`,
-    changes.length === 0 ? '' : itemList(changes.map((change) => changeHtml(shop, change))),
+    changesHtml(shop, changes),
   ]
 }
 

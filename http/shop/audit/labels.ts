@@ -57,6 +57,8 @@ export const verbs: Labels = {
   'refund-failed': msg('refund voided'),
   'written-off': msg('written off'),
   voided: msg('credit or write-off voided'),
+  'hold-overridden': msg('hold overridden'),
+  'limit-overridden': msg('limit of stock or code overridden'),
   'note-added': msg('note added'),
   'note-deleted': msg('note deleted'),
   'refund-requested': msg('refund requested'),

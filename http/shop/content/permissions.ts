@@ -1,16 +1,17 @@
 /**
  * Which parts of the branding the role `catalog` may change: those that put no words on an order, an email or
- * an invoice.
+ * an invoice. Only owners change the payment texts.
  */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
 import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
 import { withValues } from '../../../node/util/message.ts'
-import type { Brand } from '../../../node/util/theme/brand.ts'
+import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -67,6 +68,15 @@ function requireSameRestricted(before: Brand, after: Brand): void {
 }
 
 /**
+ * Checks that a staff member may change the payment texts with these keys.
+ * @throws `forbidden`
+ */
+export function allowPaymentTexts(staff: Staff, keys: readonly string[]): void {
+  if (keys.length > 0 && !hasPermission(staff, 'system'))
+    throw onlyOwners(keys.slice(0, 10).map((key) => `texts.${key}`))
+}
+
+/**
  * Stores the merchant's brand.
  * @throws `forbidden`, `invalid-request` for a dark logo without a logo, and like `settings.write`
  */
@@ -76,15 +86,15 @@ export async function writeBrand(
   brand: Brand,
   revision: number,
 ): Promise<void> {
-  if (!hasPermission(staff, 'settings:write')) {
-    // The comparison must be with the revision that the write replaces.
-    const current = settings.read(brandSetting)
-    if (current.revision !== revision)
-      throw new SoukError('precondition-failed', 'the branding has changed since', {
-        revision: current.revision,
-      })
-    requireSameRestricted(current.value, brand)
-  }
+  const current = settings.read(brandSetting)
+  // The comparisons must be with the revision that the write replaces.
+  if (current.revision !== revision && !hasPermission(staff, 'system') && !isDeepStrictEqual(current.value, brand))
+    throw new SoukError('precondition-failed', 'the branding has changed since', {
+      revision: current.revision,
+    })
+  if (!hasPermission(staff, 'settings:write')) requireSameRestricted(current.value, brand)
+  allowPaymentTexts(staff, listChangedPaymentTexts(current.value.texts, brand.texts))
+  requireValid(listLogoErrors(brand, current.value))
   if (
     brand.darkLogo !== undefined &&
     (brand.logo ?? settings.read(brandDefaultsSetting).value.logo) === undefined

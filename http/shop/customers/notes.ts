@@ -5,7 +5,7 @@ import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { noteLengthMax, type Note } from '../../../node/shop/customers/customer.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { hasPermission, type Permission } from '../../core/auth/roles.ts'
+import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
@@ -42,6 +42,11 @@ export function serializeNote({ id, text, by, at }: Note): z.output<typeof noteR
   return { id, text, by, at }
 }
 
+/** Returns the author whose notes a staff member may delete, or undefined if they may delete any. */
+function findOwnAuthor(staff: Staff): string | undefined {
+  return hasPermission(staff, 'customers:write') ? undefined : staff.id
+}
+
 /** Renders the card with the notes on the order or the customer `id`. */
 export function notesCard(
   { shop, staff }: AdminVisit,
@@ -52,6 +57,8 @@ export function notesCard(
   const path = `/admin/${kind}/${id}/notes`
   const mayWrite = hasPermission(staff, kinds[kind].permission)
   if (!mayWrite && notes.length === 0) return ''
+  const own = findOwnAuthor(staff)
+  const mayDelete = ({ authorId }: Note): boolean => mayWrite && (own === undefined || own === authorId)
   const remove = (note: Note): Html =>
     confirmButton(
       `${path}/${note.id}/delete`,
@@ -61,7 +68,7 @@ export function notesCard(
   const items = notes.map(
     (note) =>
       html`<p>${note.text}</p>
-        <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayWrite ? remove(note) : ''}`,
+        <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayDelete(note) ? remove(note) : ''}`,
   )
   const input = {
     name: 'text',
@@ -89,14 +96,14 @@ async function add(
   const { customers } = shop.node
   const subject =
     kind === 'orders' ? pathOrder(context) : (await customers.get(context.req.param('id') ?? '')).id
-  const note = { subject, isAboutCustomer: kind === 'customers', text, by: staff.name }
+  const note = { subject, isAboutCustomer: kind === 'customers', text, by: staff.name, authorId: staff.id }
   return await customers.addNote(note, key === undefined ? key : computeCommandId('note', [key, note]))
 }
 
-async function remove({ shop, context }: AppRequest, kind: Kind): Promise<void> {
+async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
   const id = context.req.param('note') ?? ''
   if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
-  await shop.node.customers.deleteNote(Number(id), kind === 'customers')
+  await shop.node.customers.deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
 }
 
 function createRoutes(kind: Kind) {
@@ -124,7 +131,7 @@ function createRoutes(kind: Kind) {
       }),
     }),
     administrator(permission).delete(`/api/admin/${kind}/{id}/notes/{note}`, {
-      summary: `Delete a note on ${noun}`,
+      summary: `Delete a note on ${noun}. A packer can delete only their own`,
       responses: { 204: 'Deleted' },
       handler: (request) => remove(request, kind),
     }),

@@ -8,6 +8,7 @@ import { largeForm } from '../../core/limits.ts'
 import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { resizeImage } from './resize.ts'
+import { findTypeMismatch } from '../../../node/util/image-types.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */
 export const imageTypes = ['image/jpeg', 'image/png', 'image/webp', 'image/avif', 'image/gif'] as const
@@ -48,12 +49,14 @@ class ImageUploader {
    * memory use.
    * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
    */
-  async #add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
+  async #add(declared: { type: string; name?: string }, read: () => Promise<Uint8Array>): Promise<UploadedImage> {
     if (this.#count >= uploadsMax)
       throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
     this.#count += 1
     try {
       const bytes = await read()
+      const mismatch = findTypeMismatch(bytes, declared)
+      if (mismatch !== null) throw new SoukError('invalid-request', mismatch)
       const sizes = await resizeImage(bytes)
       const { name, acks, wanted } = await this.#images.add(sizes)
       const { width, height } = sizes.at(-1) as ImageSize
@@ -66,14 +69,13 @@ class ImageUploader {
   /** Stores the body of a request. */
   async addBody(context: Context): Promise<UploadedImage> {
     await requireBody(context)
-    requireType(context, imageTypes)
-    return await this.#add(() => readUpload(context))
+    return await this.#add({ type: requireType(context, imageTypes) }, () => readUpload(context))
   }
 
   /** Stores a file from a form. */
   async addFile(file: File): Promise<UploadedImage> {
     if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
-    return await this.#add(() => file.bytes())
+    return await this.#add(file, () => file.bytes())
   }
 }
 

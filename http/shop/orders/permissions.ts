@@ -4,6 +4,7 @@ import type { OrderChange } from '../../../node/shop/orders/changes/order-change
 import { SoukError } from '../../../node/util/errors.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 
 const permissions = {
   paid: 'payments:write',
@@ -43,4 +44,14 @@ export function requirePermission(staff: Staff, permission: Permission): void {
  */
 export function requireChange(staff: Staff, to: OrderChange['to']): void {
   requirePermission(staff, permissions[to])
+}
+
+/** Returns an order without its discount code. The amount stays. */
+export function omitDiscountCode(order: OrderRecord): OrderRecord {
+  return order.quote?.discountCode ? { ...order, quote: { ...order.quote, discountCode: null } } : order
+}
+
+/** Returns what a staff member may see of an order. Whoever reads a code can spend it. */
+export function toVisibleOrder(staff: Staff, order: OrderRecord): OrderRecord {
+  return hasPermission(staff, 'discounts:read') ? order : omitDiscountCode(order)
 }

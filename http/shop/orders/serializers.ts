@@ -1,24 +1,9 @@
 import { hasHold } from '../../../node/shop/orders/ledger/holds.ts'
-import {
-  countReturned,
-  getConfirmationDeadline,
-  getLedger,
-  getQuote,
-} from '../../../node/shop/orders/ledger/ledger.ts'
+import { countReturned, getConfirmationDeadline, getLedger, getQuote } from '../../../node/shop/orders/ledger/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
-import type {
-  OrderItems,
-  OrderRecord,
-  OrderReadResult,
-  OrderPage,
-  Tracking,
-} from '../../../node/shop/orders/order.ts'
+import type { OrderItems, OrderRecord, OrderReadResult, OrderPage, Tracking } from '../../../node/shop/orders/order.ts'
 import { countUnshipped, isBackordered } from '../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  countShipped,
-  listAllShipments,
-  listShipments,
-} from '../../../node/shop/orders/shipments/shipments.ts'
+import { countShipped, listAllShipments, listShipments } from '../../../node/shop/orders/shipments/shipments.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -32,6 +17,8 @@ import { trackingUrl } from './carriers.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
 import { findWayToPay } from './payment/provider.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
+import { toVisibleOrder } from './permissions.ts'
+import type { Staff } from '../../core/auth/roles.ts'
 
 /**
  * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with
@@ -167,6 +154,11 @@ function markStale(shop: AppContext, body: object, found: Read, headers: HeaderL
 }
 
 type OrderSerializer = typeof serializeOrderForShopper
+
+/** Returns the serializer of what a staff member may see of an order. */
+export function getStaffSerializer(staff: Staff): OrderSerializer {
+  return (order, currency) => serializeOrder(toVisibleOrder(staff, order), currency)
+}
 
 /** Returns the response for one order, with its ETag, payment URL and stale marker. */
 export function toOrderResponse(

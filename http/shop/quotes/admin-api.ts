@@ -7,14 +7,7 @@ import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quot
 import type { EventFormat } from '../../core/events.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import {
-  optionalMoneyBody,
-  optionalMoneyResponse,
-  percentBody,
-  moneyResponse,
-  moneyBody,
-  encode,
-} from '../../core/routes/money.ts'
+import { optionalMoneyBody, optionalMoneyResponse, percentBody, moneyResponse, moneyBody, encode } from '../../core/routes/money.ts'
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
@@ -22,6 +15,7 @@ import { sellerResponse, sellerVatIdField } from '../addresses/seller.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
+import { allowSellerNote } from './admin/editing.ts'
 
 // These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
 const trimmed = z.string().trim().max(2_000)
@@ -228,8 +222,10 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   body: settingsBody,
   response: checkoutSettingsResponse,
   read: ({ node }) => node.quotes.settings(),
-  write: async ({ shop, body }, ifMatch) => {
-    const value = prepareSettings({ ...body, postalRates: shop.node.quotes.settings().value.postalRates })
+  write: async ({ shop, staff, body }, ifMatch) => {
+    const current = shop.node.quotes.settings().value
+    const value = prepareSettings({ ...body, postalRates: current.postalRates })
+    allowSellerNote(staff, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
     // The stored settings differ if a tax rate was due.
     const stored = shop.node.quotes.settings()

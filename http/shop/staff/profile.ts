@@ -14,13 +14,7 @@ import { hidden } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
-import {
-  Invalid,
-  parseInputs,
-  renderInputs,
-  type Inputs,
-  type InputValues,
-} from '../../core/ui/forms/input.ts'
+import { Invalid, parseInputs, renderInputs, type Inputs, type InputValues } from '../../core/ui/forms/input.ts'
 import { createInputs } from '../../core/ui/forms/inputs.ts'
 import { assignErrors, attempt } from '../../core/ui/forms/submission.ts'
 import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
@@ -30,6 +24,7 @@ import { newPassword, personName, usernameField } from './forms.ts'
 import { enter } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
 
 /**
  * How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is
@@ -119,12 +114,15 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
     buttonForm(`${path}/log-out`, t('Log out everywhere'), 'secondary'),
     t('A session lasts 7 days.'),
   )
+  const nameForm = hasPermission(person, 'system')
+    ? buttonForm(`${path}/name`, t('Save'), 'secondary', fields.name)
+    : html`<p>${person.name} <small>${t('An owner can change it.')}</small></p>`
   const identity = html`<small>${formatEmail(person.email)} · ${nameRole(person.role)}</small>`
   const heading = html`${t('Profile')} ${identity}`
   const body = html`${pageHead(heading)} ${message} ${shop.people.mustEnroll(person) ? enroll : ''}
     <div class="settings-form">
       ${passkeys} ${passwordSection}
-      ${section(t('Your name'), buttonForm(`${path}/name`, t('Save'), 'secondary', fields.name))}
+      ${section(t('Your name'), nameForm)}
       ${sessionsSection}
     </div>`
   return { ...settingsView(t('Profile'), body), scripts: [passkeyScript] }
@@ -176,9 +174,11 @@ export const profilePages = [
         <p>${text}</p>`,
     )
   }),
-  action('name', ['name'], ({ name }, { shop, person }) =>
-    shop.people.changeOwn(person, () => ({ name: parseNewName(name) })),
-  ),
+  // Histories show only the name, so whoever could choose their own could pose as somebody else.
+  action('name', ['name'], async ({ name }, { shop, person, staff }) => {
+    if (!hasPermission(staff, 'system')) throw new SoukError('forbidden', 'only an owner may change a name')
+    return await shop.people.changeOwn(person, () => ({ name: parseNewName(name) }))
+  }),
   action('password', ['password'], async ({ password }, visit) => {
     requireRecent(visit)
     const passwordHash = await visit.shop.node.hasher.hash(password, 'owner')

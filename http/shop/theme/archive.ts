@@ -24,6 +24,8 @@ import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
 import { snippetRecords } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
+import { allowPaymentTexts } from '../content/permissions.ts'
+import { listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024
@@ -144,6 +146,8 @@ export async function importTheme(
   const snippets = readSnippets(shop, files)
   const before = readDraft(shop).theme
   const texts = fields.texts && { ...before.texts, ...fields.texts }
+  // A dry run must refuse them too, and no image is stored for an import that is refused.
+  allowPaymentTexts(staff, listChangedPaymentTexts(before.texts, texts ?? before.texts))
   const changes = await storeImages(shop, files, checkChanges(before, { ...fields, texts }), dryRun)
   const after = applyFields(before, changes)
   const changed: string[] = (Object.keys(changes) as (keyof ThemeFields)[]).filter(

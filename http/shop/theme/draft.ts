@@ -6,6 +6,7 @@ import { applyFields, type Theme, type ThemeField, type ThemeFields } from '../.
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listTextErrors } from '../../core/ui/theme/checks.ts'
+import { allowPaymentTexts } from '../content/permissions.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([
@@ -21,7 +22,7 @@ export function mayChange(staff: Staff, field: string): boolean {
 }
 
 function toEditor(staff: Staff) {
-  return { mayChange: (field: string) => mayChange(staff, field), listTextErrors }
+  return { mayChange: (field: string) => mayChange(staff, field), allowPaymentTexts: (keys: readonly string[]) => allowPaymentTexts(staff, keys), listTextErrors }
 }
 
 /** Returns the unpublished changes, the theme with them, and the revision to publish or discard. */

@@ -5,8 +5,8 @@ import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 
 /** The most entries that one read examines. */
 const sliceLength = 500
-/** A read ends once its entries have this size, so that it fits into one RPC response. */
-const pageSizeBytesMax = 1_000_000
+/** A read ends once it has examined this much, so that it is short and fits into one RPC response. */
+export const pageSizeBytesMax = 1_000_000
 const cursorList = 'audit-log'
 
 /** Parses a row. Release 1.0.0-rc.1 has recorded imports of redirects without the name of their author. */
@@ -44,17 +44,19 @@ export class AuditTable {
     const { cursor, limit } = query
     const before =
       cursor === undefined ? Number.MAX_SAFE_INTEGER : decodeCursor(cursorList, 'number', cursor).key
-    const sql = 'SELECT id, json FROM audit_log WHERE id < ? ORDER BY id DESC LIMIT ?'
+    const sql = 'SELECT id FROM audit_log WHERE id < ? ORDER BY id DESC LIMIT ?'
     const isMatch = createFilter(query)
     const items: AuditEntry[] = []
     let last = 0
     let sizeBytes = 0
-    for (const { id, json } of this.#connection.all<{ id: number; json: string }>(sql, before, sliceLength)) {
+    // An entry can be as large as a theme, so they are read one by one.
+    for (const id of this.#connection.numbers(sql, before, sliceLength)) {
+      const { json } = this.#connection.one<{ json: string }>('SELECT json FROM audit_log WHERE id = ?', id)!
       const entry = parseEntry(json)
       last = id
-      if (!isMatch(entry)) continue
       sizeBytes += Buffer.byteLength(json)
-      if (items.push(entry) === limit || sizeBytes > pageSizeBytesMax) break
+      if (isMatch(entry)) items.push(entry)
+      if (items.length === limit || sizeBytes > pageSizeBytesMax) break
     }
     return { items, next: last > 1 ? encodeCursor(cursorList, { key: last, id: '' }) : null }
   }

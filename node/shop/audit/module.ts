@@ -6,7 +6,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { Actor } from '../../util/actor.ts'
 import { named } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
-import { AuditTable } from './audit-table.ts'
+import { AuditTable, pageSizeBytesMax } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
 
 /** A search ends after this many slices, so that a request takes at most a few seconds. */
@@ -38,11 +38,13 @@ class AuditService {
    */
   async list({ limit, cursor, ...filter }: AuditQuery): Promise<AuditPage> {
     const page: AuditPage = { items: [], next: cursor ?? null }
-    for (let slice = 0; slice < slicesMax; slice += 1) {
+    let length = 0
+    for (let slice = 0; slice < slicesMax && length < pageSizeBytesMax; slice += 1) {
       const request = { ...filter, limit: limit - page.items.length, cursor: page.next ?? undefined }
       const { items, next } = await this.#log.query(pageQuery, request)
       page.items.push(...items)
       page.next = next
+      length += JSON.stringify(items).length
       if (next === null || page.items.length === limit) break
     }
     return page

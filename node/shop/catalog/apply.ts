@@ -5,23 +5,15 @@ import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
 import { withValues, type Message } from '../../util/message.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
-import { diffProducts } from './diff.ts'
+import { diffProducts, compareProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
 import { keepsOtherVariants, mergeFields } from './merge.ts'
-import type {
-  CatalogChangeResult,
-  CatalogHistoryEntry,
-  CatalogVersionRecord,
-  ImageCopy,
-  Product,
-  ProductChange,
-  ProductOutcome,
-  StoredProduct,
-} from './product.ts'
+import type { CatalogChangeResult, CatalogHistoryEntry, CatalogVersionRecord, ImageCopy, Product, ProductChange, ProductOutcome, StoredProduct } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
 import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
+import { fieldChangesMax } from '../../util/audit.ts'
 
 /**
  * Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large
@@ -264,13 +256,13 @@ function notify(
 }
 
 /** Builds the history entries, in the order in which the products were first changed. */
-function buildHistory(batch: Batch): CatalogHistoryEntry[] {
+function buildHistory(batch: Batch, diff = diffProducts): CatalogHistoryEntry[] {
   const { body } = batch
   const stamps = { version: batch.version, at: batch.updatedAt, by: body.by, node: body.node ?? null }
   return [...batch.touched].flatMap(([handle, { before, after }]): CatalogHistoryEntry[] => {
     if (after === null) return before === null ? [] : [{ ...stamps, handle, change: 'deleted', fields: [] }]
     if (before === null) return [{ ...stamps, handle, change: 'created', fields: [] }]
-    return [{ ...stamps, handle, change: 'updated', fields: diffProducts(before, after.product) }]
+    return [{ ...stamps, handle, change: 'updated', fields: diff(before, after.product) }]
   })
 }
 
@@ -316,7 +308,8 @@ export function applyCatalogChange(
   const history = buildHistory(batch)
   tables.versions.setCurrent({ version: record.version, digest })
   tables.versions.append(record)
-  tables.history.append(history)
+  const isCut = history.some(({ fields }) => fields.length === fieldChangesMax)
+  tables.history.append(history, () => isCut ? buildHistory(batch, (before, after) => [...compareProducts(before, after)]) : history)
   for (const { before, after } of batch.touched.values())
     tables.variants.recordFormer(before, after?.product ?? null)
   return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))

@@ -99,7 +99,8 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
     yield fieldChange('variants', formatOrder(orderBefore), formatOrder(orderAfter))
 }
 
-function* changes(before: ProductFields, after: ProductFields): Generator<FieldChange> {
+/** Yields all changed fields of two canonical products. */
+export function* compareProducts(before: ProductFields, after: ProductFields): Generator<FieldChange> {
   for (const field of textFields)
     if (before[field] !== after[field]) yield fieldChange(field, before[field], after[field])
   for (const field of listFields) {
@@ -112,5 +113,5 @@ function* changes(before: ProductFields, after: ProductFields): Generator<FieldC
 
 /** Lists the first changed fields of two canonical products. */
 export function diffProducts(before: ProductFields, after: ProductFields): FieldChange[] {
-  return limitChanges([...changes(before, after).take(fieldChangesMax + 1)])
+  return limitChanges([...compareProducts(before, after).take(fieldChangesMax + 1)])
 }

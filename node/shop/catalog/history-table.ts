@@ -23,13 +23,16 @@ type Row = { id: number; json: string }
 export class HistoryTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof productEventTypes>
+  #listAppended: () => readonly CatalogHistoryEntry[] = () => []
 
   constructor(connection: Connection, appendEvent: AppendEvent<typeof productEventTypes>) {
     this.#connection = connection
     this.#appendEvent = appendEvent
   }
 
-  append(entries: readonly CatalogHistoryEntry[]): void {
+  /** Appends the entries of one command. `listComplete` returns them with all their fields, for `watch`. */
+  append(entries: readonly CatalogHistoryEntry[], listComplete = () => entries): void {
+    this.#listAppended = listComplete
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
     for (const entry of entries) {
       this.#connection.run(sql, entry.handle, JSON.stringify(entry))
@@ -39,14 +42,10 @@ export class HistoryTable {
     this.#connection.run(trimSql, historyEntriesMax)
   }
 
-  /** Returns a function that lists the entries that were appended since this call. */
-  watch(): () => CatalogHistoryEntry[] {
-    const newest = this.#connection.one<{ id: number | null }>(
-      'SELECT max(id) AS id FROM catalog_history',
-    )!.id
-    const sql = 'SELECT id, json FROM catalog_history WHERE id > ? ORDER BY id'
-    return () =>
-      this.#connection.all<Row>(sql, newest ?? 0).map(({ json }) => JSON.parse(json) as CatalogHistoryEntry)
+  /** Returns a function that lists the entries of the command that is applied next, with all their fields. */
+  watch(): () => readonly CatalogHistoryEntry[] {
+    this.#listAppended = () => []
+    return () => this.#listAppended()
   }
 
   /**

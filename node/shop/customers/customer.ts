@@ -23,6 +23,8 @@ export const noteSchema = z.object({
   isAboutCustomer: z.boolean(),
   text: text().min(1).max(noteLengthMax),
   by: text().max(100),
+  /** The id of the person or API key that wrote it. An imported or older note has none. */
+  authorId: text().max(100).optional(),
   at: text(),
 })
 /** A note that only staff see. */

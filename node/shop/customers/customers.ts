@@ -105,11 +105,11 @@ export class CustomerService {
   }
 
   /**
-   * Deletes a note of one kind.
-   * @throws `not-found` if it is of the other kind
+   * Deletes a note of one kind, and with `authorId` only one of that author.
+   * @throws `not-found` if it is of the other kind, `forbidden`
    */
-  async deleteNote(id: number, isAboutCustomer: boolean): Promise<void> {
-    await this.#log.submit(deleteNote, { id, isAboutCustomer })
+  async deleteNote(id: number, isAboutCustomer: boolean, authorId?: string): Promise<void> {
+    await this.#log.submit(deleteNote, { id, isAboutCustomer, authorId })
   }
 
   /** Publishes `account.verification-requested`, within the limit on an account's password resets. */

@@ -68,26 +68,29 @@ export const addNote = command('note.add', {
   level: 1,
   body: noteSchema.omit({ id: true, at: true }),
   isRepeatableForDay: true,
-  apply({ notes, orders, accounts }: NoteRows, { subject, isAboutCustomer, text, by }, { index, atMs }) {
+  apply({ notes, orders, accounts }: NoteRows, note, { index, atMs }) {
+    const { subject, isAboutCustomer } = note
     const found =
       orders.getHead(subject as OrderId) ?? (isAboutCustomer ? accounts.get(subject as UserId) : null)
     if (found === null) return failed('not-found', 'there is no such order or customer')
     if (notes.list(subject).length >= notesMax)
       return failed('conflict', withValues('there are {count} notes already', { count: notesMax }))
     orders.addContactRow(subject as OrderId)
-    notes.insert({ id: index, subject, isAboutCustomer, text, by, at: formatInstant(atMs) })
+    notes.insert({ id: index, ...note, at: formatInstant(atMs) })
     return succeeded(index)
   },
   audit: (rows, { subject, isAboutCustomer }) => describeNote(rows, subject, isAboutCustomer, 'note-added'),
 })
 
-/** Deletes a note. It succeeds for one that is gone. */
+/** Deletes a note, with `authorId` only one of that author. It succeeds for one that is gone. */
 export const deleteNote = command('note.delete', {
   level: 1,
-  body: z.object({ id: z.int(), isAboutCustomer: z.boolean() }),
-  apply({ notes }: NoteRows, { id, isAboutCustomer }) {
-    if (notes.get(id)?.isAboutCustomer === !isAboutCustomer)
-      return failed('not-found', 'there is no such note')
+  body: z.object({ id: z.int(), isAboutCustomer: z.boolean(), authorId: noteSchema.shape.authorId }),
+  apply({ notes }: NoteRows, { id, isAboutCustomer, authorId }) {
+    const note = notes.get(id)
+    if (note?.isAboutCustomer === !isAboutCustomer) return failed('not-found', 'there is no such note')
+    if (note !== null && authorId !== undefined && note.authorId !== authorId)
+      return failed('forbidden', 'your role may delete only your own notes')
     notes.delete(id)
     return succeeded(null)
   },

@@ -1,9 +1,10 @@
-import { diffValues, limitChanges, type Audited } from '../../util/audit.ts'
+import { diffValues, type Audited, fieldChange } from '../../util/audit.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { listDocuments } from './ledger/invoicing.ts'
 import { getLedger } from './ledger/ledger.ts'
 import { pickPersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import type { TransitionBody } from './changes/order-change.ts'
 
 /**
  * Returns the function that describes the changes of an order from now on, for the audit log. Without `verb`,
@@ -35,6 +36,26 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
     ]
     if (step === undefined && changes.length === 0 && verb !== 'payment-requested') return []
     const action = `order.${verb ?? (step?.status === 'changed' ? 'updated' : step?.status) ?? 'updated'}`
-    return [{ action, subject: after.number ?? '', subjectId: id, changes: limitChanges(changes) }]
+    return [{ action, subject: after.number ?? '', subjectId: id, changes }]
   }
+}
+
+/**
+ * Like `watchOrder`, for a transition. It adds an entry if the change has set aside the order's holds, or the
+ * limits of its stock or its code.
+ */
+export function watchTransition(rows: OrderRows, body: TransitionBody): () => Audited[] {
+  const { order: id, to, ignoreHolds = false, hasLeft = false, ignoreLimits = false } = body
+  const isForced = to === 'shipped' && (ignoreHolds || hasLeft)
+  const holds = isForced ? (rows.orders.get(id)?.holds ?? []) : []
+  const describe = watchOrder(rows, id)
+  return () =>
+    describe().flatMap((entry) => {
+      const changes = holds.map((hold) => fieldChange('holds', hold, null))
+      return [
+        ...(holds.length === 0 ? [] : [{ ...entry, action: 'order.hold-overridden', changes }]),
+        ...(ignoreLimits ? [{ ...entry, action: 'order.limit-overridden', changes: [] }] : []),
+        entry,
+      ]
+    })
 }

@@ -6,27 +6,13 @@ import { named } from '../../util/audit.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
-import { watchOrder } from './audit.ts'
-import {
-  completeIfReady,
-  applyExpiry,
-  applyHeldInvoice,
-  applyInvoice,
-  applyTransition,
-} from './changes/apply-change.ts'
+import { watchOrder, watchTransition } from './audit.ts'
+import { completeIfReady, applyExpiry, applyHeldInvoice, applyInvoice, applyTransition } from './changes/apply-change.ts'
 import { applyMetadata } from './changes/apply-metadata.ts'
 import { applyCorrection } from './changes/correction.ts'
 import { applyDeletion } from './changes/deletion.ts'
 import { applyConfirmation, applyHoldRelease, applyPacking } from './changes/marks.ts'
-import {
-  correctionBody,
-  deletionBody,
-  holdBody,
-  metadataBody,
-  packingBody,
-  releaseBody,
-  transitionBody,
-} from './changes/order-change.ts'
+import { correctionBody, deletionBody, holdBody, metadataBody, packingBody, releaseBody, transitionBody } from './changes/order-change.ts'
 import { applyReissue } from './changes/reissue.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
@@ -98,7 +84,7 @@ export const transitionOrder = command('order.transition', {
   body: transitionBody,
   apply: applyTransition,
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: watchTransition,
 })
 
 /** Replaces the contact of an order. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { command, failed, succeeded } from '../../core/module.ts'
-import { diffValues, limitChanges, describeBatch } from '../../util/audit.ts'
+import { diffValues, describeBatch } from '../../util/audit.ts'
 import { withValues } from '../../util/message.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { watchProducts } from '../catalog/audit.ts'
@@ -8,14 +8,7 @@ import { catalogOptionsShape, restoreResult, shrinkResult } from '../catalog/com
 import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
 import { variantsMax } from '../catalog/variant.ts'
 import type { StockRows } from './stock-table.ts'
-import {
-  importedProductSchema,
-  stockChangeSchema,
-  stockChangesMax,
-  stockQuantityMax,
-  type StockChange,
-  type StockLevel,
-} from './stock.ts'
+import { importedProductSchema, stockChangeSchema, stockChangesMax, stockQuantityMax, type StockChange, type StockLevel } from './stock.ts'
 
 function applyChange(before: StockLevel | null, change: StockChange): StockLevel | null {
   if (change.isTracked === false) return null
@@ -83,7 +76,7 @@ export const updateStock = command('stock.update', {
         return diffValues({ [name]: before[index] }, { [name]: stock.get(variant) })
       })
       if (fields.length === 0) return []
-      return [{ action: 'stock.updated', subject: '', changes: limitChanges(fields) }]
+      return [{ action: 'stock.updated', subject: '', changes: fields }]
     }
   },
 })

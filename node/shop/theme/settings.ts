@@ -11,6 +11,8 @@ export const brandSetting: Setting<Brand> = {
   schema: brandSchema,
   initial: {},
   isDivisible: true,
+  // Their bytes would tell a reader nothing.
+  secretFields: ['logo', 'darkLogo', 'favicon'],
 }
 /** The brand that was last read from the `--theme` directory. */
 export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }

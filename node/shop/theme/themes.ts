@@ -4,16 +4,7 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import { isSameJson } from '../../util/json.ts'
 import { withValues } from '../../util/message.ts'
 import type { Brand } from '../../util/theme/brand.ts'
-import {
-  applyFields,
-  checkTheme,
-  resolveTheme,
-  splitFields,
-  type Theme,
-  type ThemeField,
-  type ThemeFields,
-  type ThemeSources,
-} from '../../util/theme/theme.ts'
+import { applyFields, checkTheme, resolveTheme, splitFields, type Theme, type ThemeField, type ThemeFields, type ThemeSources } from '../../util/theme/theme.ts'
 import { collectionRecords } from '../collections/collection.ts'
 import { pageRecords } from '../content/content-page.ts'
 import type { Batch } from '../records/batch.ts'
@@ -21,17 +12,14 @@ import type { RecordService } from '../records/records.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { followCollection, followPage } from './handles.ts'
-import {
-  brandDefaultsSetting,
-  brandSetting,
-  draftSetting,
-  themeDefaultsSetting,
-  themeSetting,
-} from './settings.ts'
+import { brandDefaultsSetting, brandSetting, draftSetting, themeDefaultsSetting, themeSetting } from './settings.ts'
+import { listChangedPaymentTexts } from '../../util/theme/payment-texts.ts'
 
 /** What the caller knows about a change: who makes it, and which texts the storefront has. */
 export type ThemeEditor = {
   readonly mayChange: (field: ThemeField) => boolean
+  /** Gets the keys of the payment texts that would change, if any do. It throws to refuse that. */
+  readonly allowPaymentTexts: (keys: readonly string[]) => void
   readonly listTextErrors: (texts: Brand['texts']) => FieldError[]
 }
 
@@ -41,6 +29,12 @@ function filterFields(
 ): ThemeFields {
   const entries = Object.entries(omitUndefined(fields))
   return Object.fromEntries(entries.filter(([name, value]) => keeps(name as ThemeField, value)))
+}
+
+function checkChanges(editor: ThemeEditor, theme: Theme, changes: ThemeFields): ThemeFields {
+  const keys = listChangedPaymentTexts(theme.texts, changes.texts ?? theme.texts)
+  if (keys.length > 0) editor.allowPaymentTexts(keys)
+  return checkTheme(theme, changes, editor.listTextErrors(changes.texts))
 }
 
 function dropUnchanged(theme: Theme, fields: ThemeFields): ThemeFields {
@@ -100,19 +94,19 @@ export class ThemeService {
           'forbidden',
           withValues('only an owner or a manager may change {fields}', { fields: forbidden }),
         )
-      const checked = checkTheme(theme, changes, editor.listTextErrors(changes.texts))
+      const checked = checkChanges(editor, theme, changes)
       return dropUnchanged(published, { ...draft, ...checked })
     })
   }
 
   /**
    * Shows shoppers the changes that `editor` may make. A null `revision` accepts any draft.
-   * @throws `precondition-failed`, `invalid-request`
+   * @throws `precondition-failed`, `forbidden`, `invalid-request`
    */
   async publishDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
     await this.#records.write((batch) => {
       const changes = this.#takeChanges(batch, editor, revision)
-      const checked = checkTheme(this.#published(), changes, editor.listTextErrors(changes.texts))
+      const checked = checkChanges(editor, this.#published(), changes)
       const [ofBrand, others] = splitFields(checked)
       this.#settings.edit(batch, brandSetting, (brand) => ({ ...brand, ...ofBrand }))
       this.#settings.edit(batch, themeSetting, (theme) => ({ ...theme, ...others }))

@@ -4,6 +4,9 @@ import { z } from 'zod'
 import { omitUndefined } from '../id-schemas.ts'
 import { isCleanText } from '../ids.ts'
 import { presets } from './presets.ts'
+import { findTypeMismatch } from '../image-types.ts'
+import { isSameJson } from '../json.ts'
+import type { FieldError } from '../field-errors.ts'
 
 const text = (lengthMax: number): z.ZodString =>
   z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
@@ -108,4 +111,14 @@ export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   const inherited = brand.logo === undefined ? theme.darkLogo : undefined
   const darkLogo = (brand.logo ?? theme.logo) && (brand.darkLogo ?? inherited)
   return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts, darkLogo }
+}
+
+/** Lists the logos that differ from those of `before`, and are not what their type says. */
+export function listLogoErrors(logos: Pick<Brand, LogoField>, before: Pick<Brand, LogoField> = {}): FieldError[] {
+  return (Object.keys(logoFiles) as LogoField[]).flatMap((path) => {
+    const logo = logos[path]
+    if (logo === undefined || isSameJson(logo, before[path])) return []
+    const message = findTypeMismatch(Buffer.from(logo.base64, 'base64'), logo)
+    return message === null ? [] : [{ path, message }]
+  })
 }

@@ -16,6 +16,8 @@ import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messa
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
 import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
+import { isPaymentText } from '../../../../node/util/theme/payment-texts.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
 
 const path = '/admin/texts'
 const foundMax = 50
@@ -59,6 +61,7 @@ function listTexts({ shop, staff }: AdminVisit): Text[] {
     shop.node.settings.read(brandSetting).value.texts ?? {}
   return Object.entries(getBuiltInMessages(shop.branding.brand.locale))
     .filter(([key]) => !isLimited(staff) || isCatalogText(key))
+    .filter(([key]) => hasPermission(staff, 'system') || !isPaymentText(key))
     .map(([key, builtIn]) => ({ key, builtIn, own: own[key] }))
 }
 

@@ -16,27 +16,9 @@ import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
-import { requireChange, requirePermission } from '../permissions.ts'
-import {
-  toOrderQuery,
-  pathOrder,
-  adminOrdersQuery,
-  shipmentFields,
-  orderResponse,
-  orderReadResponse,
-  orderListResponse,
-  orderExportQuery,
-  orderChangeSpec,
-  referenceBody,
-  hasLeftField,
-} from '../schemas.ts'
-import {
-  serializeOrder,
-  toOrderResponse,
-  toOrderPageResponse,
-  parseRevision,
-  respondWithOrder,
-} from '../serializers.ts'
+import { requireChange, requirePermission, toVisibleOrder } from '../permissions.ts'
+import { toOrderQuery, pathOrder, adminOrdersQuery, shipmentFields, orderResponse, orderReadResponse, orderListResponse, orderExportQuery, orderChangeSpec, referenceBody, hasLeftField } from '../schemas.ts'
+import { toOrderResponse, toOrderPageResponse, parseRevision, respondWithOrder, getStaffSerializer } from '../serializers.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with
@@ -126,14 +108,14 @@ export const adminOrderRoutes = [
     responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
     problems: ['no-primary'],
-    handler: async ({ shop, query: { local, ...query } }) => {
+    handler: async ({ shop, staff, query: { local, ...query } }) => {
       const { orders } = shop.node
       const wanted = toOrderQuery(shop, query)
       // With `local=true` the client asked for this node's possibly outdated copy, so the response is not
       // marked as stale.
       const page =
         local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
-      return toOrderPageResponse(shop, page, serializeOrder)
+      return toOrderPageResponse(shop, page, getStaffSerializer(staff))
     },
   }),
   // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
@@ -150,8 +132,8 @@ export const adminOrderRoutes = [
     responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary'],
-    handler: async ({ shop, context }) =>
-      toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
+    handler: async ({ shop, context, staff }) =>
+      toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), getStaffSerializer(staff)),
   }),
   administrator('orders:read').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
@@ -188,7 +170,7 @@ export const adminOrderRoutes = [
       const order = await (change.to === 'refunded'
         ? shop.node.stripe.refund(id, change, false)
         : orders.change(id, change))
-      return respondWithOrder(shop, order)
+      return respondWithOrder(shop, toVisibleOrder(staff, order))
     },
   }),
   administrator('orders:write').delete('/api/admin/orders/{id}', {

@@ -5,12 +5,8 @@ import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { requireOrder } from '../actions.ts'
 import { pathOrder, ordersQuery, orderResponse, orderReadResponse, orderListResponse } from '../schemas.ts'
-import {
-  serializeOrder,
-  serializeOrderForShopper,
-  toOrderResponse,
-  toOrderPageResponse,
-} from '../serializers.ts'
+import { serializeOrderForShopper, toOrderResponse, toOrderPageResponse, getStaffSerializer } from '../serializers.ts'
+import { roles } from '../../../core/auth/roles.ts'
 
 /** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [
@@ -38,7 +34,8 @@ export const orderRoutes = [
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {
       const found = await requireOrder(shop, user, pathOrder(context))
-      return toOrderResponse(shop, found, user === null ? serializeOrder : serializeOrderForShopper)
+      if (user !== null) return toOrderResponse(shop, found, serializeOrderForShopper)
+      return toOrderResponse(shop, found, getStaffSerializer(shop.auth.requireStaff(context, roles)))
     },
   }),
   shopper.post('/api/orders/{id}/cancel', {

@@ -9,6 +9,7 @@ import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
 import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
 import { pathOrder } from '../schemas.ts'
+import { omitDiscountCode } from '../permissions.ts'
 
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly token: string }
@@ -32,7 +33,7 @@ export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAc
   const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
   if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
-  const { contact: _contact, note: _note, ...anonymous } = found.order
+  const { contact: _contact, note: _note, ...anonymous } = omitDiscountCode(found.order)
   return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, token } }
 }
 

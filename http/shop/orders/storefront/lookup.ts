@@ -17,6 +17,7 @@ import { ownEmail } from '../../accounts/storefront/components.ts'
 import { paymentNotice } from '../payment/notices.ts'
 import { lookupResponses } from '../slots.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
+import { omitDiscountCode } from '../permissions.ts'
 
 const numberLengthMax = 40
 const lookupInputs = (input: InputTypes, i18n: I18n) => ({
@@ -53,14 +54,14 @@ async function findOrder({ node }: AppContext, typed: FormValues): Promise<Order
 
 /**
  * Renders an order that was found by its number and email. Others may know both, so it is read-only and
- * omits the recipient.
+ * omits the recipient and the discount code.
  */
 export function foundOrderView(shop: AppContext, found: OrderReadResult, documents: Html | '' = ''): View {
   const { i18n } = shop
   const { order } = found
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-    ${orderContents(shop, { ...order, lineMetadata: undefined })} ${orderHistory(i18n, order)}
+    ${orderContents(shop, { ...omitDiscountCode(order), lineMetadata: undefined })} ${orderHistory(i18n, order)}
     ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
   </section>`
   return { title: order.number ?? '', body }

@@ -9,6 +9,8 @@ import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
+import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
+import { onlyOwners } from '../../../../node/util/theme/payment-texts.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]
@@ -54,17 +56,28 @@ export function storeRate<List extends RateList>(
 }
 
 /**
+ * Checks that only an owner writes the note at the foot of invoices, where sellers give their bank details.
+ * @throws `forbidden`
+ */
+export function allowSellerNote(staff: Staff, before: CheckoutSettings, after: CheckoutSettings): void {
+  const note = after.seller?.note ?? ''
+  if (note !== '' && note !== before.seller?.note && !hasPermission(staff, 'system'))
+    throw onlyOwners(['seller.note'])
+}
+
+/**
  * Replaces the part of the settings that `pick` returns.
- * @throws `invalid-request`, `precondition-failed`
+ * @throws `invalid-request`, `precondition-failed`, `forbidden`
  */
 export async function replacePart<Part extends object>(
-  { shop, revision }: AdminVisit & { readonly revision: number },
+  { shop, staff, revision }: AdminVisit & { readonly revision: number },
   pick: (settings: CheckoutSettings) => Part,
   part: NoInfer<Part>,
 ): Promise<void> {
   await shop.node.quotes.update((settings) => {
     const next = prepareSettings({ ...settings, ...part })
     requireRevision(pick(settings), pick(next), revision)
+    allowSellerNote(staff, settings, next)
     return next
   })
 }

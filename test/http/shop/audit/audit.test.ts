@@ -143,3 +143,30 @@ test('the page has a label for what staff do to a shipment', async () => {
   const { text } = await (await AdminClient.at(app)).get('/admin/audit-log')
   expect(text).toMatch(/shipment canceled[^]*partially shipped/)
 })
+
+test('it has the hold that a shipment has overridden', async () => {
+  const app = await mailingShop()
+  const { id } = await order(app)
+  const statement = { name: 'Ada', email: contact.email, order: 'S-000001' }
+  await app.node.withdrawals.receive({ id, statement, orderNumber: 'S-000001', account: null, periodDays: 14 })
+  const { client } = await hire(app, 'Pat', 'packer')
+  await client.post(`/admin/orders/${id}`, { status: 'shipped', key: 'k', ignoreHolds: 'true' })
+  expect((await call(app, 'audit-log?type=order')).json['items']).toMatchObject([
+    { action: 'order.shipped' },
+    { action: 'order.hold-overridden', actor: { name: 'Pat' }, changes: [{ before: 'withdrawn' }] },
+  ])
+})
+
+test('it has every changed price of a product with many variants', async () => {
+  const app = await mailingShop()
+  for (const amount of [100, 1]) {
+    const variants = Array.from({ length: 30 }, (_, size) => ({
+      sku: `SOCK-${size}`,
+      title: `${size}`,
+      price: { amount, currency: 'USD' },
+    }))
+    await call(app, 'products/sock', { method: 'PUT', json: { title: 'Sock', variants } })
+  }
+  const [entry] = (await app.node.audit.list({ type: 'product', limit: 1 })).items
+  expect(entry?.changes.filter(({ after }) => after === '1 USD')).toHaveLength(30)
+})

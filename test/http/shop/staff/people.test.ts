@@ -251,7 +251,7 @@ test('a new password needs a recent login, and it and “Log out everywhere” e
   expect(await isLoggedIn(other)).toBe(false)
   const { client: third } = await logIn(app, 'Ada', next.password)
   skip(app, recentLoginMs)
-  expect((await client.post('/admin/profile/name', { name: 'Ada L.' })).status).toBe(303)
+  expect((await client.get('/admin/profile')).status).toBe(200)
   expect((await client.post('/admin/profile/password', { password })).status).toBe(401)
   expect(await isLoggedIn(third)).toBe(true)
   await client.post('/admin/profile/log-out', {})

@@ -91,3 +91,32 @@ test('the objects of a list are compared by name, and a secret field has no valu
     { field: 'key.secret', before: null, after: null },
   ])
 })
+
+const padding = (count: number, text: string) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`text${index}`, text]))
+
+test.each([22, 5_000])('a change is recorded behind %i others', (count) => {
+  const changes = diffValues({ texts: {} }, { texts: { ...padding(count, 'same'), bank: 'Other Bank' } })
+  expect(JSON.stringify(changes)).toContain('Other Bank')
+  expect(changes.length).toBeLessThanOrEqual(1_000)
+})
+
+test('a long text is recorded from its first difference to its last, and no further', () => {
+  const [head, middle, tail] = ['h', 'm', 't'].map((letter) => letter.repeat(1_000))
+  const [change] = diffValues({ text: `${head}a${middle}b${tail}` }, { text: `${head}A${middle}B${tail}` })
+  expect(change?.after).toBe(`…${'h'.repeat(100)}A${middle}B${'t'.repeat(100)}…`)
+  expect(change?.before).toHaveLength(200)
+})
+
+test('a page of large entries ends early, and the next continues it', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.primary!
+  const changes = [{ field: 'css', before: null, after: 'x'.repeat(400_000) }]
+  stores.shop.transaction(({ audit }) => {
+    for (const subject of 'abcde')
+      audit.append({ at: '2026-01-01', actor: zoe, action: 'setting.updated', subject, changes })
+  })
+  const first = await cluster.run(api.audit.list({ type: 'setting', limit: 5 }))
+  const second = await cluster.run(api.audit.list({ type: 'setting', limit: 2, cursor: first.next! }))
+  expect([first, second].map(({ items }) => items.map(({ subject }) => subject).join(''))).toEqual(['edc', 'ba'])
+})

@@ -1,0 +1,26 @@
+/** The storefront's texts that tell a shopper how and where to pay. Only owners change them. */
+
+import { SoukError } from '../errors.ts'
+import { withValues } from '../message.ts'
+import type { Brand } from './brand.ts'
+
+const paymentPrefixes = ['pay.', 'mail.pay.', 'order.payBy', 'order.nextPay', 'order.unpaid']
+const invoiceKeys = ['due', 'dueDate', 'transfer', 'holder', 'bank', 'scan', 'onDelivery', 'collect'].map(
+  (name) => `sheet.${name}`,
+)
+
+/** Returns whether the text with this key is part of the instructions for a payment. */
+export function isPaymentText(key: string): boolean {
+  return paymentPrefixes.some((prefix) => key.startsWith(prefix)) || invoiceKeys.includes(key)
+}
+
+/** Returns the keys of the payment texts that differ. */
+export function listChangedPaymentTexts(before: Brand['texts'] = {}, after: Brand['texts'] = {}): string[] {
+  return Object.keys({ ...before, ...after }).filter((key) => isPaymentText(key) && before[key] !== after[key])
+}
+
+/** Returns the error for a change of payment instructions by somebody who is no owner. */
+export function onlyOwners(fields: readonly string[]): SoukError {
+  const message = withValues('only an owner may change what tells shoppers where to pay: {fields}', { fields })
+  return new SoukError('forbidden', message)
+}

@@ -1,0 +1,95 @@
+/** What managers and packers can't do, by every way that leads to it. */
+
+import { strToU8, zipSync } from 'fflate'
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
+import { contact, startPricedShop } from '../../priced-shop.ts'
+import { hire } from '../../staff.ts'
+
+async function createKey(app: TestNode, role: string) {
+  const request = { method: 'PUT', headers: asAdmin, json: { role } }
+  const { json } = await fetchFrom(app, `/api/admin/keys/${role}`, request)
+  const headers = { authorization: `Bearer ${String(json['key'])}` }
+  return (path: string, more: TestRequest = {}) => fetchFrom(app, `/api/${path}`, { headers, ...more })
+}
+
+const otherBank = { 'pay.transferText': 'Please pay to Other Bank.' }
+
+test('only an owner changes the texts about payment', async () => {
+  const { app } = await startPricedShop()
+  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  const body = new Uint8Array(
+    zipSync({ 'theme.json': strToU8('{}'), 'texts.json': strToU8(JSON.stringify(otherBank)) }),
+  )
+  const ways: Record<string, TestRequest> = {
+    'admin/shop': { method: 'PUT', json: { texts: { 'mail.pay.bank-transfer': 'Pay to Other Bank.' } } },
+    'admin/theme/draft': { method: 'PATCH', json: { texts: otherBank } },
+    'admin/theme/import': { type: 'application/zip', body },
+    'admin/theme/import?dryRun=true': { type: 'application/zip', body },
+  }
+  for (const [path, request] of Object.entries(ways)) {
+    const { status, json } = await manager(path, request)
+    expect({ path, status, detail: json['detail'] }).toEqual({
+      path,
+      status: 403,
+      detail: expect.stringContaining('where to pay'),
+    })
+  }
+  const { client } = await hire(app, 'Max', 'manager')
+  expect((await client.get('/admin/texts?q=transfer')).text).not.toContain('pay.transferText')
+  expect((await owner('admin/shop', { method: 'PUT', json: { texts: otherBank } })).status).toBe(200)
+  const others = { texts: { ...otherBank, 'frame.cart': 'Bag' } }
+  expect((await manager('admin/shop', { method: 'PUT', json: others })).status).toBe(200)
+})
+
+test('a manager can’t publish a draft that takes back an owner’s text about payment', async () => {
+  const { app } = await startPricedShop()
+  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  await manager('admin/theme/draft', { method: 'PATCH', json: { texts: { 'frame.cart': 'Bag' } } })
+  await owner('admin/shop', { method: 'PUT', json: { texts: otherBank } })
+  expect((await manager('admin/theme/publish', { method: 'POST' })).status).toBe(403)
+})
+
+test('only an owner writes the note on invoices', async () => {
+  const { app } = await startPricedShop()
+  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  const put = (name: string, note: string): TestRequest => ({
+    method: 'PUT',
+    json: { country: 'US', seller: { name, address: '1 Main Street', note } },
+  })
+  expect((await manager('admin/checkout-settings', put('Loom', 'Pay to Other Bank'))).status).toBe(403)
+  expect((await owner('admin/checkout-settings', put('Loom', 'Loom Bank'))).status).toBe(200)
+  expect((await manager('admin/checkout-settings', put('Loom Inc.', 'Loom Bank'))).status).toBe(200)
+})
+
+test('a packer reads no discount code', async () => {
+  const { app, id, read } = await startPricedShop()
+  const [packer, { client }] = [await createKey(app, 'packer'), await hire(app, 'Pat', 'packer')]
+  expect((await read())['discountCode']).toBe('TEN')
+  const responses = {
+    list: await packer('admin/orders'),
+    order: await packer(`admin/orders/${id}`),
+    storeApi: await packer(`orders/${id}`),
+    page: await client.get(`/admin/orders/${id}`),
+    lookup: await client.post('/find-order', { number: 'S-000001', email: contact.email }),
+    shipped: await packer(`admin/orders/${id}`, { method: 'PATCH', json: { status: 'shipped' } }),
+  }
+  for (const [name, { status, text }] of Object.entries(responses))
+    expect({ name, status, code: /\bTEN\b/.exec(text)?.[0] }).toEqual({ name, status: 200, code: undefined })
+})
+
+test('a packer keeps their name, and deletes only their own notes', async () => {
+  const { app, id, send } = await startPricedShop()
+  const { id: pat, client } = await hire(app, 'Pat', 'packer')
+  expect((await client.post('/admin/profile/name', { name: 'The owner' })).status).toBe(403)
+  expect(app.node.people.get(pat).name).toBe('Pat')
+  await send('/notes', { text: 'Check the address' })
+  await client.post(`/admin/orders/${id}/notes`, { text: 'Packed' })
+  const notes = await app.node.customers.listNotes(id)
+  expect((await client.get(`/admin/orders/${id}`)).text.match(/notes\/\d+\/delete/g)).toHaveLength(1)
+  const statuses: number[] = []
+  for (const note of notes)
+    statuses.push((await client.post(`/admin/orders/${id}/notes/${note.id}/delete`, {})).status)
+  expect(statuses).toEqual([303, 403])
+  expect(await app.node.customers.listNotes(id)).toMatchObject([{ text: 'Check the address' }])
+})

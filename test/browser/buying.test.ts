@@ -104,8 +104,7 @@ describe('a purchase', needs(chromium), () => {
     const checkWidth = async (): Promise<void> => {
       const element = 'document.documentElement'
       const excess = await page.evaluate<number>(`${element}.scrollWidth - ${element}.clientWidth`)
-      expect(page.url()).toEqual(page.url())
-      expect(Math.max(0, excess)).toBe(0)
+      expect(Math.max(0, excess), JSON.stringify(page.url())).toBe(0)
     }
     await page.goto('/?q=sofa')
     await page.locator('.product-card').first().tap()

@@ -46,8 +46,7 @@ describe('lost responses', needs(chromium), () => {
     await act()
     await page.waitForSelector(then)
     await page.waitForLoadState()
-    expect(request).toEqual(request)
-    expect(wire.left).toBe(0)
+    expect(wire.left, JSON.stringify(request)).toBe(0)
   }
 
   test('after two lost responses, each form takes effect once and each link opens', async () => {

@@ -82,8 +82,7 @@ async function checkWidth(page: Page, name: string): Promise<void> {
   const element = 'document.documentElement'
   const excess = await page.evaluate<number>(`${element}.scrollWidth - ${element}.clientWidth`)
   await shot(page, `phone-${name}`)
-  expect(name).toEqual(name)
-  expect(Math.max(0, excess)).toBe(0)
+  expect(Math.max(0, excess), name).toBe(0)
 }
 
 describe('in a browser', needs(chromium), () => {

@@ -308,9 +308,8 @@ describe('the cluster', () => {
       '/cluster',
     ]) {
       const { headers } = await fetchFrom(app, path)
-      expect(path).toEqual(path)
-      expect(headers.get('souk-node')).toBe('n1')
-      expect(headers.get('souk-catalog-version')).toBe('3')
+      expect(headers.get('souk-node'), path).toBe('n1')
+      expect(headers.get('souk-catalog-version'), path).toBe('3')
     }
   })
 })

@@ -150,14 +150,10 @@ describe('sockets', () => {
     }
     for (const [name, request] of broken) {
       const response = await raw(`${request}Connection: close\r\n\r\n`)
-      expect(name).toEqual(name)
-      expect(response).toEqual(expect.stringMatching(/^HTTP\/1\.1 400 /))
-      expect(name).toEqual(name)
-      expect(response).toEqual(expect.stringMatching(/souk-node: n1/i))
-      expect(name).toEqual(name)
-      expect(response).toEqual(expect.stringMatching(/souk-catalog-version: 3/i))
-      expect(name).toEqual(name)
-      expect(response).toEqual(expect.stringContaining('/problems/invalid-request'))
+      expect(response, name).toEqual(expect.stringMatching(/^HTTP\/1\.1 400 /))
+      expect(response, name).toEqual(expect.stringMatching(/souk-node: n1/i))
+      expect(response, name).toEqual(expect.stringMatching(/souk-catalog-version: 3/i))
+      expect(response, name).toEqual(expect.stringContaining('/problems/invalid-request'))
     }
     const odd = 'GET /healthz HTTP/1.1\r\nHost: x\r\nExpect: a-banana\r\nConnection: close\r\n\r\n'
     expect(await raw(odd)).toMatch(/^HTTP\/1\.1 200 /)

@@ -49,9 +49,8 @@ test('every operation rejects an unknown field by name, also if it takes no body
     // Stripe defines the fields of its events.
     if (request.method === 'GET' || isUpload || path === '/api/stripe/webhook') continue
     const { json } = await fetchFrom(app, path, { ...request, json: { surplus: 1 } })
-    expect(path).toEqual(path)
-    expect(json['status']).toBe(400)
-    expect(json['errors']?.[0]).toEqual({ path: 'surplus', message: 'unknown field' })
+    expect(json['status'], path).toBe(400)
+    expect(json['errors']?.[0], path).toEqual({ path: 'surplus', message: 'unknown field' })
   }
 })
 
@@ -59,9 +58,8 @@ test('every operation rejects an unknown query parameter by name', { tags: 'scal
   const { app } = await stockedShop()
   for (const { path, request } of await listOperations(app)) {
     const { json } = await fetchFrom(app, `${path}?surplus=1`, request)
-    expect(path).toEqual(path)
-    expect(json['status']).toBe(400)
-    expect(json['errors']?.[0]?.['path']).toBe('surplus')
+    expect(json['status'], path).toBe(400)
+    expect(json['errors']?.[0]?.['path'], path).toBe('surplus')
   }
 })
 
@@ -94,8 +92,7 @@ test('the response cache skips no query check; pages and probes ignore tracking 
   for (const [path, status] of Object.entries(expected)) {
     const response = await fetch(`http://127.0.0.1:${port}${path}`)
     await response.arrayBuffer()
-    expect(path).toEqual(path)
-    expect(response.status).toEqual(status)
+    expect(response.status, path).toEqual(status)
   }
 })
 

@@ -37,9 +37,8 @@ function runLine(line: string, directory: string, env: NodeJS.ProcessEnv): strin
     env,
     encoding: 'utf8',
   })
-  expect(line).toEqual(line)
-  expect(status).toBe(0)
-  expect(stderr).toBe('')
+  expect(status, JSON.stringify(line)).toBe(0)
+  expect(stderr, JSON.stringify(line)).toBe('')
   return stdout
 }
 

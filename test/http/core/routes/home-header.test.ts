@@ -35,9 +35,8 @@ async function atEachNode(path: string, options: TestRequest = {}): Promise<Test
   for (const app of shop.apps) {
     const response = await fetchFrom(app, path, { token, ...options })
     const { headers } = response
-    expect(path).toEqual(path)
-    expect(headers.get('souk-node')).toEqual(app.node.self.node)
-    expect(headers.get('souk-home')).toBe('n2 http://n2.test')
+    expect(headers.get('souk-node'), path).toEqual(app.node.self.node)
+    expect(headers.get('souk-home'), path).toBe('n2 http://n2.test')
     responses.push(response)
   }
   return responses

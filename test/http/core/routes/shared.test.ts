@@ -47,9 +47,7 @@ const paths = [
 async function put(app: TestNode, path: string, json: object): Promise<void> {
   const headers = { ...asAdmin, ...(path.includes('/') ? {} : { 'if-match': '*' }) }
   const response = await fetchFrom(app, `/api/admin/${path}`, { method: 'PUT', headers, json })
-  expect(path).toEqual(path)
-  expect(response.status).toEqual(expect.toBeOneOf([200, 201]))
-  expect(response.text).toEqual(response.text)
+  expect(response.status, path).toEqual(expect.toBeOneOf([200, 201]))
 }
 
 const priced = (sku: string, amount: number) => [{ sku, price: { amount, currency: 'USD' } }]
@@ -102,9 +100,8 @@ test('after any changes, each cached response equals one that is rendered anew',
         await fetch(`http://127.0.0.1:${port}${path}`),
         await fetchFrom(fresh, path),
       ]
-      expect(path).toEqual(path)
-      expect(cached.status).toEqual(rendered.status)
-      expect(await cached.text()).toEqual(rendered.text)
+      expect(cached.status, path).toEqual(rendered.status)
+      expect(await cached.text(), path).toEqual(rendered.text)
     }
     await fresh.app.close()
   }
@@ -128,8 +125,7 @@ test('a change renders only the pages that show it, and the others keep their ET
       const before = await readMetric(app, 'misses_total')
       const response = await fetchFrom(app, path, { headers: { 'if-none-match': etags.get(path) ?? '"0"' } })
       const isRendered = (await readMetric(app, 'misses_total')) > before
-      expect(path).toEqual(path)
-      expect(response.status).toEqual(isRendered ? 200 : 304)
+      expect(response.status, path).toEqual(isRendered ? 200 : 304)
       etags.set(path, response.headers.get('etag') ?? '')
       if (isRendered) rendered.push(path)
     }

@@ -24,10 +24,9 @@ test('an allowed origin passes the preflight and can read the exposed headers, w
   const paths = ['/api/products', '/api/products/lamp', '/api/products/none', '/api/cart']
   for (const path of paths) {
     const { headers } = await get(path, { headers: { origin } })
-    expect(path).toEqual(path)
-    expect(headers.get('access-control-allow-origin')).toEqual(origin)
-    expect(headers.get('access-control-expose-headers')).toContain('Souk-Node')
-    expect(headers.has('access-control-allow-credentials')).toBe(false)
+    expect(headers.get('access-control-allow-origin'), path).toEqual(origin)
+    expect(headers.get('access-control-expose-headers'), path).toContain('Souk-Node')
+    expect(headers.has('access-control-allow-credentials'), path).toBe(false)
   }
 })
 
@@ -37,8 +36,7 @@ test('the preflight succeeds for every store endpoint', async () => {
   const forShoppers = Object.keys(paths).filter((path) => /^\/api\/(?!admin|cluster)/.test(path))
   expect(forShoppers).toContain('/api/password-resets/finish')
   for (const path of forShoppers) {
-    expect(path).toEqual(path)
-    expect((await get(path, { method: 'OPTIONS', headers: { origin, ...preflight } })).status).toBe(204)
+    expect((await get(path, { method: 'OPTIONS', headers: { origin, ...preflight } })).status, path).toBe(204)
   }
 })
 

@@ -118,8 +118,7 @@ describe('a crawled node', () => {
       '/x',
     ]
     for (const path of [...deferred, '/cart', '/api/cart', '/checkout', '/drawings/x.svg', '/readyz']) {
-      expect(path).toEqual(path)
-      expect(await defers(path)).toEqual(deferred.includes(path))
+      expect(await defers(path), path).toEqual(deferred.includes(path))
     }
     const searches = app.app.routes.filter(
       ({ spec }) => spec.cost !== 'free' && spec.cost.budget === 'search',

@@ -19,8 +19,7 @@ test('the menu has seven entries, the current one’s items, and only what the r
   const links = await listLinks(client, '/admin/checkout')
   expect(links).toContain('tax')
   for (const link of links.filter((one) => !one.startsWith('/'))) {
-    expect(link).toEqual(link)
-    expect((await client.get(`/admin/${link}`)).status).toBe(200)
+    expect((await client.get(`/admin/${link}`)).status, JSON.stringify(link)).toBe(200)
   }
   expect((await client.get('/admin/counts')).json).toEqual({})
 })

@@ -146,9 +146,8 @@ describe('storefront', () => {
     const { get, app } = await shop()
     for (const name of ['shop.css', 'admin.css', 'shop.js', 'worker.js', 'cluster.js', 'souk.svg']) {
       const { status, headers } = await get(`/assets/${name}`)
-      expect(name).toEqual(name)
-      expect(status).toBe(200)
-      expect(headers.get('cache-control')).toBe('public, max-age=86400')
+      expect(status, name).toBe(200)
+      expect(headers.get('cache-control'), name).toBe('public, max-age=86400')
       const seen = { 'if-none-match': headers.get('etag') ?? '' }
       expect((await fetchFrom(app, `/assets/${name}`, { headers: seen })).status).toBe(304)
     }

@@ -72,8 +72,7 @@ async function expectFirstVisit(pagePath: string, sizeBytesMax: number): Promise
   expect(total).toBeLessThan(sizeBytesMax)
   expect(sizes).toEqual(sizes)
   for (const [path, { headers }] of got) {
-    expect(path).toEqual(path)
-    expect(headers['cache-control']).toBe('public, max-age=31536000, immutable')
+    expect(headers['cache-control'], path).toBe('public, max-age=31536000, immutable')
   }
   return text
 }

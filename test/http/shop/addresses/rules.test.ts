@@ -44,20 +44,16 @@ describe('every country', () => {
       const typed = fillForm(country)
       const form = await renderForm(german, typed)
       const { address, errors } = validateAddress(german, typed)
-      expect(country).toEqual(country)
-      expect(errors).toEqual({})
-      expect(addressSchema.safeParse(address).error).toBeUndefined()
+      expect(errors, JSON.stringify(country)).toEqual({})
+      expect(addressSchema.safeParse(address).error, JSON.stringify(country)).toBeUndefined()
       const label = addressLines(english, address).join('\n')
       expect(label).not.toMatch(/%|^[,/-]|[,/-]$| {2}/m)
       for (const name of ['name', 'address', 'city', 'region', 'postalCode'] as const) {
         const control = new RegExp(`<[^<]* name="${name}"[^>]*>`).exec(form)?.[0]
         const missing = Object.keys(validateAddress(german, { ...typed, [name]: ' ' }).errors)
-        expect(country).toEqual(country)
-        expect(name).toEqual(name)
-        expect(name in address).toEqual(control !== undefined)
-        expect(country).toEqual(country)
-        expect(missing).toEqual(control?.includes('required') === true ? [name] : [])
-        expect(label).toContain(name === 'region' ? '' : (address[name] ?? ''))
+        expect(name in address, name).toEqual(control !== undefined)
+        expect(missing, JSON.stringify(country)).toEqual(control?.includes('required') === true ? [name] : [])
+        expect(label, JSON.stringify(country)).toContain(name === 'region' ? '' : (address[name] ?? ''))
       }
     }
   })
@@ -67,11 +63,9 @@ describe('every country', () => {
       for (const example of getAddressRules(country).postalCode?.examples ?? []) {
         const spellings = [example, ` ${example.toLowerCase()} `, example.replace(/[ -]/g, '')]
         const [first, ...others] = spellings.map((typed) => normalizePostalCode(country, typed))
-        expect(country).toEqual(country)
-        expect(first?.replace(/[ -]/g, '')).toEqual(spellings[2])
-        expect(others).toEqual([first, first])
-        expect(country).toEqual(country)
-        expect(normalizePostalCode(country, 'banana!')).toBeNull()
+        expect(first?.replace(/[ -]/g, ''), JSON.stringify(country)).toEqual(spellings[2])
+        expect(others, JSON.stringify(country)).toEqual([first, first])
+        expect(normalizePostalCode(country, 'banana!'), JSON.stringify(country)).toBeNull()
       }
   })
 

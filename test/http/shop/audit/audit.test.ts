@@ -89,8 +89,7 @@ test('each export but the catalog’s is recorded', async () => {
     const { status } = await (path.startsWith('/api/')
       ? fetchFrom(app, url, { headers: asAdmin })
       : clerk.get(url))
-    expect(path).toEqual(path)
-    expect(status).toBe(200)
+    expect(status, path).toBe(200)
   }
   expect((await app.node.audit.list({ type: 'export', limit: 50 })).items).toHaveLength(paths.length)
 })

@@ -27,8 +27,7 @@ async function listReads({ host }: TestNode, shopper: Shopper, path: string): Pr
 test('no page asks for the orders of a guest who has none', async () => {
   const { app, shopper } = await shopperWithCart()
   for (const path of ['/', '/products/lamp', '/cart', '/checkout', '/login', '/register', '/forgot']) {
-    expect(path).toEqual(path)
-    expect(await listReads(app, shopper, path)).toEqual([])
+    expect(await listReads(app, shopper, path), path).toEqual([])
   }
 })
 

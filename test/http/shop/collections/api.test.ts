@@ -28,8 +28,7 @@ test('a filter takes any value of each list, and follows the catalog on every no
   ]
   for (const [filter, handles] of cases) {
     await put(app, 'collections/some', { title: 'Some', filter })
-    expect(filter).toEqual(filter)
-    expect(await listHandles(app, 'some')).toEqual(handles)
+    expect(await listHandles(app, 'some'), JSON.stringify(filter)).toEqual(handles)
   }
   await put(app, 'products/lamp', { ...lamp, tags: ['brass'] })
   await vi.waitFor(

@@ -166,8 +166,7 @@ test('Shopify’s links to collections keep working', async () => {
     'sale/unknown': '',
     'all/red': 'acd',
   })) {
-    expect(path).toEqual(path)
-    expect(listCards(await page(app, `/collections/${path}`)).join('')).toEqual(handles)
+    expect(listCards(await page(app, `/collections/${path}`)).join(''), path).toEqual(handles)
   }
   expect(await page(app, '/collections/sale/red')).toMatch(
     /href="\/collections\/sale\/red\?tag=.*href="\/collections\/sale"[^>]*>red ×/,
@@ -193,7 +192,6 @@ test('Shopify’s links to the search and to policies keep working', async () =>
     '/policies/privacy-policy': '/pages/privacy-policy',
     '/policies/shipping-policy': null,
   })) {
-    expect(path).toEqual(path)
-    expect((await fetchFrom(app, path)).headers.get('location')).toEqual(location)
+    expect((await fetchFrom(app, path)).headers.get('location'), path).toEqual(location)
   }
 })

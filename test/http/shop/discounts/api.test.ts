@@ -62,9 +62,8 @@ describe('a discount code', () => {
     ]
     for (const [fields, path] of cases) {
       const { status, json } = await send('POST', '', { code: 'TEN', value, ...fields })
-      expect(fields).toEqual(fields)
-      expect(status).toBe(400)
-      expect(json['errors']?.[0]?.['path']).toEqual(path)
+      expect(status, JSON.stringify(fields)).toBe(400)
+      expect(json['errors']?.[0]?.['path'], JSON.stringify(fields)).toEqual(path)
     }
     expect((await send('GET')).json['items']).toEqual([])
   })

@@ -83,8 +83,7 @@ test('accepts every common format and color space', async () => {
     'image/jpeg': photo(64, 64).toColourspace('cmyk').jpeg(),
   }
   for (const [type, made] of Object.entries(formats)) {
-    expect(type).toEqual(type)
-    expect((await upload(app, await made.toBuffer(), type)).status).toBe(201)
+    expect((await upload(app, await made.toBuffer(), type)).status, JSON.stringify(type)).toBe(201)
   }
   const grey = await sharp({ create: { width: 40, height: 30, channels: 3, background: 'red' } })
     .toColourspace('b-w')

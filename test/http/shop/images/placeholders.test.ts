@@ -7,9 +7,8 @@ test('every sample product has an image of its own, and any other name gets the 
   const { app } = await startShop()
   const get = async (path: string): Promise<string> => {
     const { status, headers, text } = await fetchFrom(app, path)
-    expect(path).toEqual(path)
-    expect(status).toBe(200)
-    expect(headers.get('content-type')).toBe('image/svg+xml')
+    expect(status, path).toBe(200)
+    expect(headers.get('content-type'), path).toBe('image/svg+xml')
     return text
   }
   const csv = readFileSync(new URL('../../../../scripts/sample-catalog.csv', import.meta.url))

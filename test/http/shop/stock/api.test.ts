@@ -125,8 +125,7 @@ test('every list has each of its variants once, with any page size', async () =>
         if (json['next'] === null) break
         cursor = `&cursor=${String(json['next'])}`
       }
-      expect(query).toEqual(query)
-      expect(found.join(' ')).toEqual(skus)
+      expect(found.join(' '), query).toEqual(skus)
     }
   expect((await get(app, 'stock?cursor=v.AA')).status).toBe(400)
 })

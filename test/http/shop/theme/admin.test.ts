@@ -25,9 +25,8 @@ test('saving an untouched form changes nothing', async () => {
     const { theme } = await readDraft(app)
     const sections = theme!['home']!.map(({ id }) => `/admin/home/sections/${String(id)}`)
     for (const path of [...paths, ...sections]) {
-      expect(path).toEqual(path)
-      expect((await submit(path)).status).toBe(303)
-      expect((await readDraft(app))['changes']).toEqual([])
+      expect((await submit(path)).status, path).toBe(303)
+      expect((await readDraft(app))['changes'], path).toEqual([])
     }
   }
   await expectUnchanged()

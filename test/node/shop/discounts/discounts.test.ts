@@ -119,8 +119,7 @@ test('the log refuses a code that is not yet valid, expired, disabled, or below 
   ]
   for (const [fields, expected] of cases) {
     await shop.put(fields)
-    expect(fields).toEqual(fields)
-    expect(await shop.outcome()).toEqual(expected)
+    expect(await shop.outcome(), JSON.stringify(fields)).toEqual(expected)
   }
 })
 

@@ -92,8 +92,7 @@ test('finds products by SKU, by handle, and by part of a SKU', () => {
     titled('other', 'Lump', { variants: [variant('LMP')] }),
   )
   for (const typed of ['LMP-0815-S', 'lmp-0815-m', 'LMP-08', 'brass-lamp', 'Brass-Lamp']) {
-    expect(typed).toEqual(typed)
-    expect(find(shop, typed).handles).toEqual(['brass-lamp'])
+    expect(find(shop, typed).handles, typed).toEqual(['brass-lamp'])
   }
   expect(find(shop, 'LMP').handles).toEqual(['other', 'brass-lamp'])
 })
@@ -148,8 +147,7 @@ test('two nodes with the same catalog return the same results, regardless of the
   put(other, ...now)
   expect(find(one, 'back pack').handles).toEqual(['c'])
   for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp']) {
-    expect(q).toEqual(q)
-    expect(find(other, q, { nearest: true })).toEqual(find(one, q, { nearest: true }))
+    expect(find(other, q, { nearest: true }), q).toEqual(find(one, q, { nearest: true }))
   }
 })
 
@@ -189,8 +187,7 @@ test('the words of a draft change no result for shoppers', () => {
   for (const q of ['watch', 'raincoat', 'rain coat', '250ml', 'rockit', 'rocket hat', 'd1-sku', 'd1'])
     for (const nearest of [false, true]) {
       const query = { nearest, status: 'active' } as const
-      expect(q).toEqual(q)
-      expect(find(mixed, q, query)).toEqual(find(plain, q, query))
+      expect(find(mixed, q, query), q).toEqual(find(plain, q, query))
     }
 })
 

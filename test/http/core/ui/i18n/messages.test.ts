@@ -8,8 +8,7 @@ import en from '../../../../../http/i18n/en.json' with { type: 'json' }
 test('every language has every message, with the same placeholders', () => {
   expect(languageTags).toEqual(expect.arrayContaining(['de', 'es', 'fr', 'it', 'nl']))
   for (const tag of languageTags) {
-    expect(tag).toEqual(tag)
-    expect(listLanguageProblems(readLanguage(tag).messages)).toEqual([])
+    expect(listLanguageProblems(readLanguage(tag).messages), JSON.stringify(tag)).toEqual([])
   }
 })
 

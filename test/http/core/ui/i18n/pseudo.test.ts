@@ -87,8 +87,7 @@ test('storefront pages have no hard-coded text', async () => {
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: '[S]', quantity: 2 } })
   const look = async (path: string, headers: { [name: string]: string }): Promise<[string, string[]]> => {
     const { text } = await fetchFrom(app, path, { headers: { accept: 'text/html', ...headers } })
-    expect(path).toEqual(path)
-    expect(text).toEqual(expect.stringContaining('<body'))
+    expect(text, path).toEqual(expect.stringContaining('<body'))
     return [path, foreignTexts(text)]
   }
   const strange = await Promise.all(anonymousPages.map((path) => look(path, {})))

@@ -44,8 +44,7 @@ async function setUp() {
 test('the unit price stands beside the price everywhere, in the shop’s language', async () => {
   const { app, browser, read } = await setUp()
   for (const path of [list, '/suggestions?q=tea', '/products/tea?variant=S', '/cart', '/checkout']) {
-    expect(path).toEqual(path)
-    expect(await read(path)).toEqual(expect.stringContaining('$19.60/kg'))
+    expect(await read(path), path).toEqual(expect.stringContaining('$19.60/kg'))
   }
   const pricePerUnit = { price: { ...usd(1_960), digits: 2 }, referenceValue: 1, referenceUnit: 'kg' }
   expect((await browser.get('/api/cart')).json).toMatchObject({ items: [{ pricePerUnit }] })

@@ -94,7 +94,6 @@ test('the home page and categories are indexable, but searches, filters and the 
   const kept = ['/', '/products', '/products?category=lamps', '/?category=lamps', '/products/lamp']
   const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/login', '/nothing']
   for (const path of [...kept, ...left]) {
-    expect(path).toEqual(path)
-    expect(await isKept(path)).toEqual(kept.includes(path))
+    expect(await isKept(path), path).toEqual(kept.includes(path))
   }
 })

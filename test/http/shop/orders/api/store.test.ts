@@ -98,8 +98,7 @@ describe('the admin order list', () => {
       'user=%20',
       `q=${'x'.repeat(300)}`,
     ]) {
-      expect(query).toEqual(query)
-      expect((await find(query)).status).toBe(400)
+      expect((await find(query)).status, query).toBe(400)
     }
   })
 })

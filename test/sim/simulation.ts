@@ -26,6 +26,7 @@ import { ImageUploader } from './clients/image-uploader.ts'
 import { Mailboxes } from './clients/mailboxes.ts'
 import { Merchant } from './clients/merchant.ts'
 import { PrivacyOfficer } from './clients/privacy-officer.ts'
+import { RecordEditor } from './clients/record-editor.ts'
 import { SimShopper } from './clients/shopper.ts'
 import { StoreManager } from './clients/store-manager.ts'
 import { drawClusterOptions } from './cluster-options.ts'
@@ -99,6 +100,7 @@ class Simulation {
   readonly cashier: Cashier
   readonly clerk: Clerk
   readonly uploader: ImageUploader
+  readonly editor: RecordEditor
   readonly scene: Scene
   readonly nemesis: Nemesis
 
@@ -152,6 +154,8 @@ class Simulation {
     const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
     this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))
     this.scene.images = this.uploader.acknowledged
+    const editing = new Client(this.cluster, random.fork('editor’s requests'), this.tally)
+    this.editor = new RecordEditor(this.cluster, editing, random.fork('editor'))
     this.nemesis = new Nemesis(this.scene, this.faults)
   }
 
@@ -190,6 +194,7 @@ class Simulation {
     // Time has passed, and a primary transfer may be in progress.
     if (!(await this.#awaitConvergence())) return
     checkImages(cluster, this.uploader.acknowledged)
+    this.editor.check()
     checkOrders(cluster, this.shoppers)
     this.cashier.check()
     this.clerk.check()
@@ -242,6 +247,7 @@ class Simulation {
       this.clerk.run(shouldContinue),
       this.uploader.run(shouldContinue),
       this.officer.run(shouldContinue),
+      this.editor.run(shouldContinue),
     ]
     let over = false
     void Promise.all(running).then(() => (over = true))

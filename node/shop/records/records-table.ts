@@ -100,7 +100,8 @@ export class RecordsTable {
   delete(kind: string, id: string, revision: LogIndex): void {
     const slot = this.getHead(kind, id)?.slot
     if (slot === undefined) return
-    this.put({ kind, slot, id: null, revision, position: '', json: '', details: '', products: [] })
+    // A database whose column `json` holds anything but JSON counts as damaged.
+    this.put({ kind, slot, id: null, revision, position: '', json: 'null', details: '', products: [] })
   }
 
   #findFreeSlot(kind: string): number {

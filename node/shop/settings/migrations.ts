@@ -34,7 +34,7 @@ function moveList({ name, id, path = '$', json = 'item.value', details = `''` }:
   const { slot, position } = numberRows('item.key')
   return `${insert} SELECT name, ${slot}, ${id}, revision, ${position}, ${json}, ${details}
       FROM settings, json_each(settings.json, '${path}') AS item WHERE name = '${name}';
-    ${insert} SELECT name, 0, NULL, revision, '', '', '' FROM settings
+    ${insert} SELECT name, 0, NULL, revision, '', 'null', '' FROM settings
       WHERE name = '${name}' AND NOT EXISTS (SELECT 1 FROM records WHERE kind = '${name}');`
 }
 

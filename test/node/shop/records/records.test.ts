@@ -3,6 +3,8 @@
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
+import { openMemory } from '../../../../node/core/sqlite/open.ts'
+import { application } from '../../../../node/modules.ts'
 import { writeRecords } from '../../../../node/shop/records/commands.ts'
 import { defineRecords } from '../../../../node/shop/records/kind.ts'
 import { findPositionBetween } from '../../../../node/shop/records/positions.ts'
@@ -51,6 +53,14 @@ async function start(spec: Parameters<typeof startCluster>[0] = { nodes: 1 }) {
     )
   return { cluster, host, records, write, replace }
 }
+
+test('a database with a tombstone passes the check at a node’s start', async () => {
+  const { host, write } = await start()
+  await write((batch) => batch.put(guides, guide('hats')))
+  await write((batch) => batch.delete(guides, 'hats'))
+  const image = host.stores.connections.shop.database.serialize()
+  expect(() => openMemory('shop.db', application.layout.schemas.shop, image).close()).not.toThrow()
+})
 
 test('a non-voter that was away learns of deletions, although their rows were reused', async () => {
   const { cluster, host, write, replace } = await start({ nodes: 2, eligible: 1 })

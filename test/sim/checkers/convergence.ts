@@ -29,6 +29,8 @@ export function findDivergence(cluster: Cluster): string | null {
     const { version, digest } = incarnation.stores.shop.versions.current()
     if (version !== catalog.version || digest !== catalog.digest)
       return `${host.name} has catalog version ${version}, ${first.host.name} ${catalog.version}`
+    if (incarnation.api.records.newestRevision() !== first.incarnation.api.records.newestRevision())
+      return `${host.name} has other records than ${first.host.name}`
     const outbox = incarnation.stores.local.outbox.all().length
     if (outbox > 0) return `${host.name} has ${outbox} orders in its outbox`
     const { undelivered, underReplicated } = incarnation.replica.parts.carts.counts()

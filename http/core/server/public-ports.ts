@@ -33,9 +33,24 @@ type KeyPair = { readonly chain: string; readonly key: string }
 
 const challengePath = '/.well-known/acme-challenge/'
 
+/** Only AEAD with forward secrecy. Node.js's default for TLS 1.2 also has CBC and RSA key exchange. */
+const ciphers = [
+  'TLS_AES_256_GCM_SHA384',
+  'TLS_CHACHA20_POLY1305_SHA256',
+  'TLS_AES_128_GCM_SHA256',
+  'ECDHE+AESGCM',
+  'ECDHE+CHACHA20',
+].join(':')
+
 function toTlsOptions({ chain, key }: KeyPair): SecureContextOptions {
   // Renegotiation would let a client repeat handshakes without the rate limit.
-  return { cert: chain, key, minVersion: 'TLSv1.2', secureOptions: constants.SSL_OP_NO_RENEGOTIATION }
+  return {
+    cert: chain,
+    key,
+    ciphers,
+    minVersion: 'TLSv1.2',
+    secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+  }
 }
 
 /** Closes a new connection if its IP address has started too many TLS handshakes. */

@@ -4,7 +4,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { connect as connectTls } from 'node:tls'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpOptions } from '../../../../http/core/context.ts'
 import { defaultTimeouts } from '../../../../http/core/limits.ts'
@@ -177,6 +177,22 @@ describe('connections at --https', needs(program('openssl')), () => {
       expect(sockets.filter(({ closed }) => closed)).toHaveLength(3)
       expect(sockets).toHaveLength(3)
     }, 20_000)
+  })
+
+  test('TLS 1.3 is preferred, and TLS 1.2 has no suite with CBC', async () => {
+    const { port } = await start()
+    const negotiate = async (options: ConnectionOptions) => {
+      const socket = connectTls({ host, port, rejectUnauthorized: false, ...options })
+      onTestFinished(() => void socket.destroy())
+      await once(socket, 'secureConnect')
+      return socket.getProtocol()
+    }
+    const offer = (ciphers: string) => negotiate({ maxVersion: 'TLSv1.2', ciphers })
+    expect(await negotiate({})).toBe('TLSv1.3')
+    expect(await offer('ECDHE-ECDSA-AES128-GCM-SHA256')).toBe('TLSv1.2')
+    await expect(offer('ECDHE-ECDSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA384')).rejects.toMatchObject({
+      code: expect.stringMatching(/HANDSHAKE_FAILURE|ECONNRESET/),
+    })
   })
 
   test('a client that reads no responses is disconnected', async () => {

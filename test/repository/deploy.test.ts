@@ -108,6 +108,15 @@ test('the service may write to the backup directory that the guide uses', () => 
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
 })
 
+test.each([
+  ['deploy/nginx.conf', 'ssl_protocols TLSv1.2 TLSv1.3;'],
+  ['deploy/nginx.conf', 'ssl_ciphers ECDHE+AESGCM:ECDHE+CHACHA20;'],
+  ['deploy/haproxy.cfg', 'ssl-default-bind-options ssl-min-ver TLSv1.2'],
+  ['deploy/haproxy.cfg', 'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20'],
+])('%s restricts TLS with %s', (file, line) => {
+  expect(read(file)).toContain(`\n    ${line}\n`)
+})
+
 test('nginx keeps its cache outside the directory from which a node runs compiled code', () => {
   const own = `/var/cache/${/^CacheDirectory=(.+)/m.exec(read(unit))?.[1]}/`
   const [, path] = /proxy_cache_path (\S+)/.exec(read('deploy/nginx.conf')) ?? []

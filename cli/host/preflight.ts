@@ -143,7 +143,7 @@ export class Preflight {
     if (https === null || https.files !== null) return
     const url = https.directoryUrl
     try {
-      const response = await fetch(url, { signal: AbortSignal.timeout(acmeTimeoutMs) })
+      const response = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(acmeTimeoutMs) })
       const dateMs = Date.parse(response.headers.get('date') ?? '')
       if (!Number.isNaN(dateMs)) this.checkClock(Date.now() - dateMs, new URL(url).host)
       if (!(await response.text()).includes('"newOrder"'))

@@ -95,7 +95,8 @@ class OrderRun {
         'Content-Type': 'application/jose+json',
         'User-Agent': `souk ${String(config.headers['User-Agent'])}`,
       }
-      const response = await fetch(url, { method, headers, body, signal }).catch((error: Error) => {
+      const options = { method, headers, body, signal, redirect: 'error' } as const
+      const response = await fetch(url, options).catch((error: Error) => {
         throw new Error(`no connection to ${new URL(url).host}: ${describeError(error.cause ?? error)}`, {
           cause: error,
         })

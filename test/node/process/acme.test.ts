@@ -41,6 +41,16 @@ test('a lost connection and an oversized response are named', async () => {
   })
 })
 
+test('a redirect is not followed', async () => {
+  const paths = new Set<string | undefined>()
+  const failure = await order(({ url }, response) => {
+    paths.add(url)
+    response.writeHead(307, { Location: '/elsewhere' }).end()
+  })
+  expect(failure).toMatchObject({ error: expect.stringContaining('redirect') })
+  expect([...paths]).toEqual(['/'])
+})
+
 test('the request to a CA that does not respond is aborted', async () => {
   const closed = vi.fn<() => void>()
   expect(await order(({ socket }) => socket.on('close', closed), 2_000)).toMatchObject({

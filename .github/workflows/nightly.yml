@@ -74,6 +74,19 @@ jobs:
           if-no-files-found: ignore
           retention-days: 14
 
+  audit:
+    name: Known vulnerabilities
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+      - run: npm audit --omit=dev
+
   production:
     name: The guide to three servers
     runs-on: ubuntu-24.04

@@ -59,7 +59,9 @@ const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'ta
 
 /** How much of their common start and end two texts keep. */
 const contextLength = 100
-/** With more changed fields, their paths would outweigh their values, so whole top-level fields are listed. */
+/**
+ * With more changed fields, their paths would outweigh their values, so whole top-level fields are listed.
+ */
 const pathsMax = 1_000
 
 function isNested(value: unknown): value is object {
@@ -108,7 +110,12 @@ function toChange(field: string, before: string | null, after: string | null): F
 
 type Difference = [path: readonly string[], before: string | null, after: string | null]
 
-function* compare(path: readonly string[], before: unknown, after: unknown, depthMax: number): Generator<Difference> {
+function* compare(
+  path: readonly string[],
+  before: unknown,
+  after: unknown,
+  depthMax: number,
+): Generator<Difference> {
   const [was, is] = [format(before), format(after)]
   if (was === is) return
   const isPlain = (was !== null && !isNested(before)) || (is !== null && !isNested(after))

@@ -1,4 +1,6 @@
-/** Tells the type of an image from its first bytes. Source: the WHATWG MIME Sniffing Standard, and AVIF 1.1. */
+/**
+ * Tells the type of an image from its first bytes. Source: the WHATWG MIME Sniffing Standard, and AVIF 1.1.
+ */
 
 import { withValues, type Message } from './message.ts'
 
@@ -9,24 +11,35 @@ const formats = [
   { type: 'image/webp', name: 'WebP', extensions: ['webp'], pattern: /^RIFF.{4}WEBP/s },
   { type: 'image/gif', name: 'GIF', extensions: ['gif'], pattern: /^GIF8[79]a/ },
   { type: 'image/avif', name: 'AVIF', extensions: ['avif'], pattern: /^.{4}ftyp(.{4}){0,16}avi[fs]/s },
-  { type: 'image/svg+xml', name: 'SVG', extensions: ['svg'], pattern: /^(\xef\xbb\xbf)?\s*<(.*[<:])?svg[\s>/]/s },
+  {
+    type: 'image/svg+xml',
+    name: 'SVG',
+    extensions: ['svg'],
+    pattern: /^(\xef\xbb\xbf)?\s*<(.*[<:])?svg[\s>/]/s,
+  },
 ]
 /** An SVG file may begin with a long comment. */
 const headSizeBytes = 8_192
 
-/** What a sender says about a file. An empty type, a generic one, and a name without extension say nothing. */
+/**
+ * What a sender says about a file. An empty type, a generic one, and a name without extension say nothing.
+ */
 type Declared = { readonly type: string; readonly name?: string }
 
 /** Returns why a file is not the image that its type and its name say, or null. */
 export function findTypeMismatch(bytes: Uint8Array, { type, name = '' }: Declared): Message | null {
   const head = Buffer.from(bytes.subarray(0, headSizeBytes)).toString('latin1')
   const actual = formats.find(({ pattern }) => pattern.test(head))
-  if (actual === undefined) return 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
+  if (actual === undefined)
+    return 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
   const extension = /\.(\w+)$/.exec(name)?.[1]?.toLowerCase()
   const isTypeRight = ['', 'application/octet-stream', actual.type].includes(type)
   if (isTypeRight && (extension === undefined || actual.extensions.includes(extension))) return null
-  return withValues('the file is a {format} image, but its name or type says otherwise; rename it to end in .{extension}', {
-    format: actual.name,
-    extension: actual.extensions[0]!,
-  })
+  return withValues(
+    'the file is a {format} image, but its name or type says otherwise; rename it to end in .{extension}',
+    {
+      format: actual.name,
+      extension: actual.extensions[0]!,
+    },
+  )
 }

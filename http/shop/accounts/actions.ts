@@ -45,7 +45,9 @@ export async function register(request: AppRequest, account: z.output<typeof acc
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
   // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay
   // the registration to get a session.
-  const content = [key, account.email.toLowerCase(), account.password]
+  // It is signed, because the id is stored, and a plain hash would be a fast way to guess the password.
+  const typed = JSON.stringify([key, account.email.toLowerCase(), account.password])
+  const content = shop.signer.sign('registration', typed).toSorted().slice(0, 1)
   const id = key === undefined ? undefined : computeCommandId('account', content)
   return await replacingGuest(request, (guest) =>
     shop.node.users.register(omitUndefined({ ...account, guest, id })),

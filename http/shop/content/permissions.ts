@@ -10,8 +10,8 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -88,7 +88,11 @@ export async function writeBrand(
 ): Promise<void> {
   const current = settings.read(brandSetting)
   // The comparisons must be with the revision that the write replaces.
-  if (current.revision !== revision && !hasPermission(staff, 'system') && !isDeepStrictEqual(current.value, brand))
+  if (
+    current.revision !== revision &&
+    !hasPermission(staff, 'system') &&
+    !isDeepStrictEqual(current.value, brand)
+  )
     throw new SoukError('precondition-failed', 'the branding has changed since', {
       revision: current.revision,
     })

@@ -2,13 +2,13 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { findTypeMismatch } from '../../../node/util/image-types.ts'
 import { formatImageUrl, type ImageSize } from '../../../node/util/image.ts'
 import { defineService } from '../../core/context.ts'
 import { largeForm } from '../../core/limits.ts'
 import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { resizeImage } from './resize.ts'
-import { findTypeMismatch } from '../../../node/util/image-types.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */
 export const imageTypes = ['image/jpeg', 'image/png', 'image/webp', 'image/avif', 'image/gif'] as const
@@ -49,7 +49,10 @@ class ImageUploader {
    * memory use.
    * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
    */
-  async #add(declared: { type: string; name?: string }, read: () => Promise<Uint8Array>): Promise<UploadedImage> {
+  async #add(
+    declared: { type: string; name?: string },
+    read: () => Promise<Uint8Array>,
+  ): Promise<UploadedImage> {
     if (this.#count >= uploadsMax)
       throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
     this.#count += 1

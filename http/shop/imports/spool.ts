@@ -8,6 +8,14 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { nested, withValues } from '../../../node/util/message.ts'
 
 const chunkSizeBytes = 128 * 1024
+const tagSizeBytes = 16
+
+/** Each file has its own key, so the number of a chunk is a unique nonce (NIST SP 800-38D, section 8.2.1). */
+function toNonce(index: number): Buffer {
+  const nonce = Buffer.alloc(12)
+  nonce.writeUInt32BE(index, 8)
+  return nonce
+}
 
 function rethrowDiskFull(error: NodeJS.ErrnoException): never {
   if (error.code !== 'ENOSPC') throw error
@@ -21,8 +29,9 @@ function rethrowDiskFull(error: NodeJS.ErrnoException): never {
  */
 export class Spool {
   readonly #handle: FileHandle
-  readonly #secret = [randomBytes(32), randomBytes(16)] as const
-  readonly #cipher = createCipheriv('aes-256-ctr', ...this.#secret)
+  readonly #key = randomBytes(32)
+  /** The size of each chunk in the file, with its authentication tag. */
+  readonly #sizesBytes: number[] = []
   #buffered: Uint8Array[] = []
   #bufferedSizeBytes = 0
 
@@ -50,17 +59,26 @@ export class Spool {
     const bytes = Buffer.concat(this.#buffered, this.#bufferedSizeBytes)
     this.#buffered = []
     this.#bufferedSizeBytes = 0
-    await this.#handle.appendFile(this.#cipher.update(bytes)).catch(rethrowDiskFull)
+    for (let at = 0; at < bytes.length; at += chunkSizeBytes) {
+      const cipher = createCipheriv('aes-256-gcm', this.#key, toNonce(this.#sizesBytes.length))
+      const encrypted = cipher.update(bytes.subarray(at, at + chunkSizeBytes))
+      const chunk = Buffer.concat([encrypted, cipher.final(), cipher.getAuthTag()])
+      this.#sizesBytes.push(chunk.length)
+      await this.#handle.appendFile(chunk).catch(rethrowDiskFull)
+    }
   }
 
   async *chunks(): AsyncGenerator<Buffer> {
     await this.#flush()
-    const decipher = createDecipheriv('aes-256-ctr', ...this.#secret)
-    for (let position = 0; ;) {
-      const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(chunkSizeBytes), { position })
-      if (bytesRead === 0) return
-      position += bytesRead
-      yield decipher.update(buffer.subarray(0, bytesRead))
+    let position = 0
+    for (const [index, sizeBytes] of this.#sizesBytes.entries()) {
+      const { buffer } = await this.#handle.read(Buffer.alloc(sizeBytes), { position })
+      position += sizeBytes
+      const decipher = createDecipheriv('aes-256-gcm', this.#key, toNonce(index))
+      decipher.setAuthTag(buffer.subarray(-tagSizeBytes))
+      const bytes = decipher.update(buffer.subarray(0, -tagSizeBytes))
+      decipher.final()
+      yield bytes
     }
   }
 

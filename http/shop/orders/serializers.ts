@@ -1,11 +1,27 @@
 import { hasHold } from '../../../node/shop/orders/ledger/holds.ts'
-import { countReturned, getConfirmationDeadline, getLedger, getQuote } from '../../../node/shop/orders/ledger/ledger.ts'
+import {
+  countReturned,
+  getConfirmationDeadline,
+  getLedger,
+  getQuote,
+} from '../../../node/shop/orders/ledger/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
-import type { OrderItems, OrderRecord, OrderReadResult, OrderPage, Tracking } from '../../../node/shop/orders/order.ts'
+import type {
+  OrderItems,
+  OrderRecord,
+  OrderReadResult,
+  OrderPage,
+  Tracking,
+} from '../../../node/shop/orders/order.ts'
 import { countUnshipped, isBackordered } from '../../../node/shop/orders/shipments/fulfillment.ts'
-import { countShipped, listAllShipments, listShipments } from '../../../node/shop/orders/shipments/shipments.ts'
+import {
+  countShipped,
+  listAllShipments,
+  listShipments,
+} from '../../../node/shop/orders/shipments/shipments.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import type { Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
@@ -16,9 +32,8 @@ import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
 import { findWayToPay } from './payment/provider.ts'
-import { orderResponse, creditResponse } from './schemas.ts'
 import { toVisibleOrder } from './permissions.ts'
-import type { Staff } from '../../core/auth/roles.ts'
+import { orderResponse, creditResponse } from './schemas.ts'
 
 /**
  * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with

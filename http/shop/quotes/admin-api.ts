@@ -7,15 +7,22 @@ import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quot
 import type { EventFormat } from '../../core/events.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { optionalMoneyBody, optionalMoneyResponse, percentBody, moneyResponse, moneyBody, encode } from '../../core/routes/money.ts'
+import {
+  optionalMoneyBody,
+  optionalMoneyResponse,
+  percentBody,
+  moneyResponse,
+  moneyBody,
+  encode,
+} from '../../core/routes/money.ts'
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { sellerResponse, sellerVatIdField } from '../addresses/seller.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
+import { allowSellerNote } from './admin/editing.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
-import { allowSellerNote } from './admin/editing.ts'
 
 // These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
 const trimmed = z.string().trim().max(2_000)

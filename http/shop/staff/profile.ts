@@ -6,6 +6,7 @@ import type { Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
@@ -14,7 +15,13 @@ import { hidden } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
-import { Invalid, parseInputs, renderInputs, type Inputs, type InputValues } from '../../core/ui/forms/input.ts'
+import {
+  Invalid,
+  parseInputs,
+  renderInputs,
+  type Inputs,
+  type InputValues,
+} from '../../core/ui/forms/input.ts'
 import { createInputs } from '../../core/ui/forms/inputs.ts'
 import { assignErrors, attempt } from '../../core/ui/forms/submission.ts'
 import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
@@ -24,7 +31,6 @@ import { newPassword, personName, usernameField } from './forms.ts'
 import { enter } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
-import { hasPermission } from '../../core/auth/roles.ts'
 
 /**
  * How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is
@@ -121,9 +127,7 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
   const heading = html`${t('Profile')} ${identity}`
   const body = html`${pageHead(heading)} ${message} ${shop.people.mustEnroll(person) ? enroll : ''}
     <div class="settings-form">
-      ${passkeys} ${passwordSection}
-      ${section(t('Your name'), nameForm)}
-      ${sessionsSection}
+      ${passkeys} ${passwordSection} ${section(t('Your name'), nameForm)} ${sessionsSection}
     </div>`
   return { ...settingsView(t('Profile'), body), scripts: [passkeyScript] }
 }

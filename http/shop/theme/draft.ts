@@ -22,7 +22,11 @@ export function mayChange(staff: Staff, field: string): boolean {
 }
 
 function toEditor(staff: Staff) {
-  return { mayChange: (field: string) => mayChange(staff, field), allowPaymentTexts: (keys: readonly string[]) => allowPaymentTexts(staff, keys), listTextErrors }
+  return {
+    mayChange: (field: string) => mayChange(staff, field),
+    allowPaymentTexts: (keys: readonly string[]) => allowPaymentTexts(staff, keys),
+    listTextErrors,
+  }
 }
 
 /** Returns the unpublished changes, the theme with them, and the revision to publish or discard. */

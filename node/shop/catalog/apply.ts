@@ -1,6 +1,7 @@
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
+import { fieldChangesMax } from '../../util/audit.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
 import { withValues, type Message } from '../../util/message.ts'
@@ -8,12 +9,20 @@ import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } fro
 import { diffProducts, compareProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
 import { keepsOtherVariants, mergeFields } from './merge.ts'
-import type { CatalogChangeResult, CatalogHistoryEntry, CatalogVersionRecord, ImageCopy, Product, ProductChange, ProductOutcome, StoredProduct } from './product.ts'
+import type {
+  CatalogChangeResult,
+  CatalogHistoryEntry,
+  CatalogVersionRecord,
+  ImageCopy,
+  Product,
+  ProductChange,
+  ProductOutcome,
+  StoredProduct,
+} from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
 import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
-import { fieldChangesMax } from '../../util/audit.ts'
 
 /**
  * Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large
@@ -309,7 +318,9 @@ export function applyCatalogChange(
   tables.versions.setCurrent({ version: record.version, digest })
   tables.versions.append(record)
   const isCut = history.some(({ fields }) => fields.length === fieldChangesMax)
-  tables.history.append(history, () => isCut ? buildHistory(batch, (before, after) => [...compareProducts(before, after)]) : history)
+  tables.history.append(history, () =>
+    isCut ? buildHistory(batch, (before, after) => [...compareProducts(before, after)]) : history,
+  )
   for (const { before, after } of batch.touched.values())
     tables.variants.recordFormer(before, after?.product ?? null)
   return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))

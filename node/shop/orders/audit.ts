@@ -1,10 +1,10 @@
 import { diffValues, type Audited, fieldChange } from '../../util/audit.ts'
 import type { OrderId } from '../../util/ids.ts'
+import type { TransitionBody } from './changes/order-change.ts'
 import { listDocuments } from './ledger/invoicing.ts'
 import { getLedger } from './ledger/ledger.ts'
 import { pickPersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
-import type { TransitionBody } from './changes/order-change.ts'
 
 /**
  * Returns the function that describes the changes of an order from now on, for the audit log. Without `verb`,

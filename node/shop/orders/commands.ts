@@ -7,12 +7,26 @@ import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
 import { watchOrder, watchTransition } from './audit.ts'
-import { completeIfReady, applyExpiry, applyHeldInvoice, applyInvoice, applyTransition } from './changes/apply-change.ts'
+import {
+  completeIfReady,
+  applyExpiry,
+  applyHeldInvoice,
+  applyInvoice,
+  applyTransition,
+} from './changes/apply-change.ts'
 import { applyMetadata } from './changes/apply-metadata.ts'
 import { applyCorrection } from './changes/correction.ts'
 import { applyDeletion } from './changes/deletion.ts'
 import { applyConfirmation, applyHoldRelease, applyPacking } from './changes/marks.ts'
-import { correctionBody, deletionBody, holdBody, metadataBody, packingBody, releaseBody, transitionBody } from './changes/order-change.ts'
+import {
+  correctionBody,
+  deletionBody,
+  holdBody,
+  metadataBody,
+  packingBody,
+  releaseBody,
+  transitionBody,
+} from './changes/order-change.ts'
 import { applyReissue } from './changes/reissue.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'

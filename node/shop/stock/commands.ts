@@ -8,7 +8,14 @@ import { catalogOptionsShape, restoreResult, shrinkResult } from '../catalog/com
 import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
 import { variantsMax } from '../catalog/variant.ts'
 import type { StockRows } from './stock-table.ts'
-import { importedProductSchema, stockChangeSchema, stockChangesMax, stockQuantityMax, type StockChange, type StockLevel } from './stock.ts'
+import {
+  importedProductSchema,
+  stockChangeSchema,
+  stockChangesMax,
+  stockQuantityMax,
+  type StockChange,
+  type StockLevel,
+} from './stock.ts'
 
 function applyChange(before: StockLevel | null, change: StockChange): StockLevel | null {
   if (change.isTracked === false) return null

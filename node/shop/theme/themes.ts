@@ -4,7 +4,17 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import { isSameJson } from '../../util/json.ts'
 import { withValues } from '../../util/message.ts'
 import type { Brand } from '../../util/theme/brand.ts'
-import { applyFields, checkTheme, resolveTheme, splitFields, type Theme, type ThemeField, type ThemeFields, type ThemeSources } from '../../util/theme/theme.ts'
+import { listChangedPaymentTexts } from '../../util/theme/payment-texts.ts'
+import {
+  applyFields,
+  checkTheme,
+  resolveTheme,
+  splitFields,
+  type Theme,
+  type ThemeField,
+  type ThemeFields,
+  type ThemeSources,
+} from '../../util/theme/theme.ts'
 import { collectionRecords } from '../collections/collection.ts'
 import { pageRecords } from '../content/content-page.ts'
 import type { Batch } from '../records/batch.ts'
@@ -12,8 +22,13 @@ import type { RecordService } from '../records/records.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { followCollection, followPage } from './handles.ts'
-import { brandDefaultsSetting, brandSetting, draftSetting, themeDefaultsSetting, themeSetting } from './settings.ts'
-import { listChangedPaymentTexts } from '../../util/theme/payment-texts.ts'
+import {
+  brandDefaultsSetting,
+  brandSetting,
+  draftSetting,
+  themeDefaultsSetting,
+  themeSetting,
+} from './settings.ts'
 
 /** What the caller knows about a change: who makes it, and which texts the storefront has. */
 export type ThemeEditor = {

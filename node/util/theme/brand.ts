@@ -1,12 +1,12 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from 'zod'
+import type { FieldError } from '../field-errors.ts'
 import { omitUndefined } from '../id-schemas.ts'
 import { isCleanText } from '../ids.ts'
-import { presets } from './presets.ts'
 import { findTypeMismatch } from '../image-types.ts'
 import { isSameJson } from '../json.ts'
-import type { FieldError } from '../field-errors.ts'
+import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>
   z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
@@ -114,7 +114,10 @@ export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
 }
 
 /** Lists the logos that differ from those of `before`, and are not what their type says. */
-export function listLogoErrors(logos: Pick<Brand, LogoField>, before: Pick<Brand, LogoField> = {}): FieldError[] {
+export function listLogoErrors(
+  logos: Pick<Brand, LogoField>,
+  before: Pick<Brand, LogoField> = {},
+): FieldError[] {
   return (Object.keys(logoFiles) as LogoField[]).flatMap((path) => {
     const logo = logos[path]
     if (logo === undefined || isSameJson(logo, before[path])) return []

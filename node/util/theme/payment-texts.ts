@@ -16,11 +16,15 @@ export function isPaymentText(key: string): boolean {
 
 /** Returns the keys of the payment texts that differ. */
 export function listChangedPaymentTexts(before: Brand['texts'] = {}, after: Brand['texts'] = {}): string[] {
-  return Object.keys({ ...before, ...after }).filter((key) => isPaymentText(key) && before[key] !== after[key])
+  return Object.keys({ ...before, ...after }).filter(
+    (key) => isPaymentText(key) && before[key] !== after[key],
+  )
 }
 
 /** Returns the error for a change of payment instructions by somebody who is no owner. */
 export function onlyOwners(fields: readonly string[]): SoukError {
-  const message = withValues('only an owner may change what tells shoppers where to pay: {fields}', { fields })
+  const message = withValues('only an owner may change what tells shoppers where to pay: {fields}', {
+    fields,
+  })
   return new SoukError('forbidden', message)
 }

@@ -7,7 +7,17 @@ import { withValues } from '../message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
 import { lengthsMax, trimmed } from './fields.ts'
 import { presets } from './presets.ts'
-import { createSection, hrefSchema, linkSchema, listSectionCollections, pageCollectionsMax, type Section, sectionSchema, sectionsMax, withIds } from './sections.ts'
+import {
+  createSection,
+  hrefSchema,
+  linkSchema,
+  listSectionCollections,
+  pageCollectionsMax,
+  type Section,
+  sectionSchema,
+  sectionsMax,
+  withIds,
+} from './sections.ts'
 
 /** The limits of a theme. Lengths are in characters. */
 export const themeLimits = {
@@ -222,6 +232,10 @@ export function checkTheme(
     home: given.home && withIds(given.home),
     pages: given.pages?.map(({ name, sections }) => ({ name, sections: withIds(sections) })),
   })
-  requireValid([...otherErrors, ...listLogoErrors(changes, theme), ...checkRules(applyFields(theme, changes), changes)])
+  requireValid([
+    ...otherErrors,
+    ...listLogoErrors(changes, theme),
+    ...checkRules(applyFields(theme, changes), changes),
+  ])
   return changes
 }

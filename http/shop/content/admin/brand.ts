@@ -3,7 +3,17 @@ import { html } from 'hono/html'
 import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { brandFormSizeBytesMax, resolveBrand, logoExtensions, logoFiles, type LogoField, logoTypes, type Brand, type ResolvedBrand } from '../../../../node/util/theme/brand.ts'
+import { findTypeMismatch } from '../../../../node/util/image-types.ts'
+import {
+  brandFormSizeBytesMax,
+  resolveBrand,
+  logoExtensions,
+  logoFiles,
+  type LogoField,
+  logoTypes,
+  type Brand,
+  type ResolvedBrand,
+} from '../../../../node/util/theme/brand.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
@@ -15,7 +25,6 @@ import { findLanguage, languageTags, readLanguage } from '../../../core/ui/i18n/
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
-import { findTypeMismatch } from '../../../../node/util/image-types.ts'
 
 /** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
 function languageNotice({ branding }: AppContext): Html | '' {

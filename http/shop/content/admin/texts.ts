@@ -5,6 +5,8 @@
 import { html } from 'hono/html'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
+import { isPaymentText } from '../../../../node/util/theme/payment-texts.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
 import { queryTextLengthMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '../../../core/ui/admin-lists.ts'
@@ -16,8 +18,6 @@ import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messa
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
 import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
-import { isPaymentText } from '../../../../node/util/theme/payment-texts.ts'
-import { hasPermission } from '../../../core/auth/roles.ts'
 
 const path = '/admin/texts'
 const foundMax = 50

@@ -1,6 +1,12 @@
 import { html } from 'hono/html'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import { countFulfillable, countReturned, getAmountDue, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
+import {
+  countFulfillable,
+  countReturned,
+  getAmountDue,
+  getQuote,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
@@ -27,9 +33,29 @@ import { countRefundable, loadStripeRecord } from '../payment/stripe.ts'
 import { canChange, toVisibleOrder } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
-import { orderActions, orderNotices, orderCards, orderCustomerCards, orderSideCards, customerPaths } from '../slots.ts'
+import {
+  orderActions,
+  orderNotices,
+  orderCards,
+  orderCustomerCards,
+  orderSideCards,
+  customerPaths,
+} from '../slots.ts'
 import { addressLink } from './address.ts'
-import { actionMenu, addressHtml, statusBadge, formatOrderNumber, orderHref, describeFailure, explainNotPacked, refusalMessages, restockCheckbox, type Failure, stepForm, staleNotice } from './components.ts'
+import {
+  actionMenu,
+  addressHtml,
+  statusBadge,
+  formatOrderNumber,
+  orderHref,
+  describeFailure,
+  explainNotPacked,
+  refusalMessages,
+  restockCheckbox,
+  type Failure,
+  stepForm,
+  staleNotice,
+} from './components.ts'
 import { submitOrderForm } from './forms.ts'
 import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'

@@ -17,8 +17,26 @@ import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
 import { requireChange, requirePermission, toVisibleOrder } from '../permissions.ts'
-import { toOrderQuery, pathOrder, adminOrdersQuery, shipmentFields, orderResponse, orderReadResponse, orderListResponse, orderExportQuery, orderChangeSpec, referenceBody, hasLeftField } from '../schemas.ts'
-import { toOrderResponse, toOrderPageResponse, parseRevision, respondWithOrder, getStaffSerializer } from '../serializers.ts'
+import {
+  toOrderQuery,
+  pathOrder,
+  adminOrdersQuery,
+  shipmentFields,
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+  orderExportQuery,
+  orderChangeSpec,
+  referenceBody,
+  hasLeftField,
+} from '../schemas.ts'
+import {
+  toOrderResponse,
+  toOrderPageResponse,
+  parseRevision,
+  respondWithOrder,
+  getStaffSerializer,
+} from '../serializers.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with

@@ -1,12 +1,17 @@
 import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { roles } from '../../../core/auth/roles.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { requireOrder } from '../actions.ts'
 import { pathOrder, ordersQuery, orderResponse, orderReadResponse, orderListResponse } from '../schemas.ts'
-import { serializeOrderForShopper, toOrderResponse, toOrderPageResponse, getStaffSerializer } from '../serializers.ts'
-import { roles } from '../../../core/auth/roles.ts'
+import {
+  serializeOrderForShopper,
+  toOrderResponse,
+  toOrderPageResponse,
+  getStaffSerializer,
+} from '../serializers.ts'
 
 /** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [

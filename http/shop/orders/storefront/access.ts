@@ -8,8 +8,8 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
 import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
-import { pathOrder } from '../schemas.ts'
 import { omitDiscountCode } from '../permissions.ts'
+import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly token: string }

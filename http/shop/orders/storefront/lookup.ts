@@ -15,9 +15,9 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { ownEmail } from '../../accounts/storefront/components.ts'
 import { paymentNotice } from '../payment/notices.ts'
+import { omitDiscountCode } from '../permissions.ts'
 import { lookupResponses } from '../slots.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
-import { omitDiscountCode } from '../permissions.ts'
 
 const numberLengthMax = 40
 const lookupInputs = (input: InputTypes, i18n: I18n) => ({
@@ -61,8 +61,8 @@ export function foundOrderView(shop: AppContext, found: OrderReadResult, documen
   const { order } = found
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-    ${orderContents(shop, { ...omitDiscountCode(order), lineMetadata: undefined })} ${orderHistory(i18n, order)}
-    ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
+    ${orderContents(shop, { ...omitDiscountCode(order), lineMetadata: undefined })}
+    ${orderHistory(i18n, order)} ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
   </section>`
   return { title: order.number ?? '', body }
 }

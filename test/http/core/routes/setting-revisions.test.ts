@@ -52,7 +52,9 @@ test.each(resources)('%s requires its revision in If-Match or in the body', asyn
     ['""', current],
   ]
   for (const request of refused) {
-    expect((await put(...request)).json['type'], JSON.stringify(request)).toBe('/problems/precondition-failed')
+    expect((await put(...request)).json['type'], JSON.stringify(request)).toBe(
+      '/problems/precondition-failed',
+    )
   }
   expect((await put(null)).json).toMatchObject({ status: 400, errors: [{ path: 'revision' }] })
   expect((await read()).json).toEqual(stored)

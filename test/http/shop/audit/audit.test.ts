@@ -147,7 +147,13 @@ test('it has the hold that a shipment has overridden', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   const statement = { name: 'Ada', email: contact.email, order: 'S-000001' }
-  await app.node.withdrawals.receive({ id, statement, orderNumber: 'S-000001', account: null, periodDays: 14 })
+  await app.node.withdrawals.receive({
+    id,
+    statement,
+    orderNumber: 'S-000001',
+    account: null,
+    periodDays: 14,
+  })
   const { client } = await hire(app, 'Pat', 'packer')
   await client.post(`/admin/orders/${id}`, { status: 'shipped', key: 'k', ignoreHolds: 'true' })
   expect((await call(app, 'audit-log?type=order')).json['items']).toMatchObject([

@@ -45,7 +45,10 @@ describe('a discount code', () => {
       [{ firstDay: '2027-03-02', lastDay: '2027-03-01' }, 'lastDay'],
     ]
     for (const [fields, name] of cases) {
-      expect(listErrors(await fill(add, { code: 'X', percent: '5', ...fields })), JSON.stringify(fields)).toEqual([name])
+      expect(
+        listErrors(await fill(add, { code: 'X', percent: '5', ...fields })),
+        JSON.stringify(fields),
+      ).toEqual([name])
     }
     expect((await app.node.discounts.list('', 10)).items).toMatchObject([
       { value: { type: 'free-shipping' } },

@@ -89,7 +89,10 @@ describe('the checkout settings', () => {
     for (const [settings, path] of cases) {
       const { status, json } = await send('PUT', '', { country: 'US', ...settings })
       expect(status, JSON.stringify(settings)).toBe(400)
-      expect(json['errors']?.map((error) => error['path']), JSON.stringify(settings)).toEqual([path])
+      expect(
+        json['errors']?.map((error) => error['path']),
+        JSON.stringify(settings),
+      ).toEqual([path])
     }
     expect((await send('GET')).headers.get('etag')).toBe('"0"')
   })

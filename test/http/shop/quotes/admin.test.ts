@@ -103,7 +103,9 @@ describe('a shipping rate', () => {
       [{ name: 'Other', daysMin: '5', daysMax: '1' }, 'daysMax'],
     ]
     for (const [fields, name] of cases) {
-      expect(listErrors(await clerk.post(add, { ...standard, ...fields })), JSON.stringify(fields)).toEqual([name])
+      expect(listErrors(await clerk.post(add, { ...standard, ...fields })), JSON.stringify(fields)).toEqual([
+        name,
+      ])
     }
     const [light] = await ratePaths(list)
     expect(listErrors(await fill(light!, { weightMax: '3' }))).toEqual(['countries'])

@@ -118,5 +118,8 @@ test('a page of large entries ends early, and the next continues it', async () =
   })
   const first = await cluster.run(api.audit.list({ type: 'setting', limit: 5 }))
   const second = await cluster.run(api.audit.list({ type: 'setting', limit: 2, cursor: first.next! }))
-  expect([first, second].map(({ items }) => items.map(({ subject }) => subject).join(''))).toEqual(['edc', 'ba'])
+  expect([first, second].map(({ items }) => items.map(({ subject }) => subject).join(''))).toEqual([
+    'edc',
+    'ba',
+  ])
 })

@@ -5,7 +5,7 @@ import { brandSetting, themeSetting } from '../../../../node/shop/theme/settings
 import { createSection } from '../../../../node/util/theme/sections.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
-const editor = { mayChange: () => true, listTextErrors: () => [] }
+const editor = { mayChange: () => true, allowPaymentTexts: () => {}, listTextErrors: () => [] }
 
 test('publishing a theme, and deleting a collection or a page in it, is one log entry each', async () => {
   const cluster = await startCluster({ nodes: 1 })

@@ -26,6 +26,7 @@ const labels = [
   'key',
   'staff',
   'client',
+  'registration',
   'hello',
   'certificate',
   'join',

@@ -26,17 +26,21 @@ const headSizeBytes = 8_192
  */
 type Declared = { readonly type: string; readonly name?: string }
 
-/** Returns why a file is not the image that its type and its name say, or null. */
-export function findTypeMismatch(bytes: Uint8Array, { type, name = '' }: Declared): Message | null {
+/** Returns why a file is not the image that its type and its name say, or null. Only a logo `mayBeSvg`. */
+export function findTypeMismatch(
+  bytes: Uint8Array,
+  { type, name = '' }: Declared,
+  mayBeSvg = true,
+): Message | null {
   const head = Buffer.from(bytes.subarray(0, headSizeBytes)).toString('latin1')
   const actual = formats.find(({ pattern }) => pattern.test(head))
-  if (actual === undefined)
+  if (actual === undefined || (actual.name === 'SVG' && !mayBeSvg))
     return 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
   const extension = /\.(\w+)$/.exec(name)?.[1]?.toLowerCase()
   const isTypeRight = ['', 'application/octet-stream', actual.type].includes(type)
   if (isTypeRight && (extension === undefined || actual.extensions.includes(extension))) return null
   return withValues(
-    'the file is a {format} image, but its name or type says otherwise; rename it to end in .{extension}',
+    'the file has the format {format}, but its name or type says otherwise; rename it to end in .{extension}',
     {
       format: actual.name,
       extension: actual.extensions[0]!,

@@ -58,7 +58,7 @@ class ImageUploader {
     this.#count += 1
     try {
       const bytes = await read()
-      const mismatch = findTypeMismatch(bytes, declared)
+      const mismatch = findTypeMismatch(bytes, declared, false)
       if (mismatch !== null) throw new SoukError('invalid-request', mismatch)
       const sizes = await resizeImage(bytes)
       const { name, acks, wanted } = await this.#images.add(sizes)

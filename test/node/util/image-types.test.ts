@@ -21,6 +21,6 @@ test.each(Object.entries(starts))('a file of the type %s passes only as that', (
 
 test('the name counts too, and the error says what it should be', () => {
   expect(check(starts.jpeg, '', 'Photo.JPG')).toBeNull()
-  expect(check(starts.webp, 'image/webp', 'photo.jpg')).toMatch(/a WebP image.* end in \.webp$/)
+  expect(check(starts.webp, 'image/webp', 'photo.jpg')).toMatch(/the format WebP,.* end in \.webp$/)
   expect(check('<p>A page</p>', 'image/svg+xml', 'logo.svg')).toContain('not a supported image')
 })

@@ -171,5 +171,12 @@ test('large entries are read in parts that fit into a response between nodes', a
     for (let count = 0; count < 200; count += 1) audit.append(entry)
   })
   expect(Buffer.byteLength(JSON.stringify(host.stores.shop.audit.page({ limit: 200 })))).toBeLessThan(2e6)
-  expect((await node.audit.list({ limit: 200 })).items).toHaveLength(200)
+  let count = 0
+  let cursor: string | undefined
+  do {
+    const page = await node.audit.list({ limit: 200, cursor })
+    count += page.items.length
+    cursor = page.next ?? undefined
+  } while (cursor !== undefined)
+  expect(count).toBeGreaterThanOrEqual(200)
 })

@@ -277,6 +277,8 @@ class NodeProcess {
       version,
       publicUrl,
       shopUrl: this.#flags.shopUrl,
+      adminUrl: this.#flags.adminUrl,
+      hasAdminPort: this.#flags.adminHttp !== null,
       passwordLinks: this.#passwordLinks,
       paymentUrl,
       readRecoveryCode: () => readRecoveryCode(this.#flags.recoveryFile),

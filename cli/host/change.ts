@@ -112,6 +112,7 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
     )
   // An outage of a service that is not being changed must not block the command.
   if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
+  if (isChanged(/^SOUK_ADMIN_URL$/)) await preflight.checkAdminName()
   if (isChanged(/^SOUK_(PUBLIC_URL|ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
   if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
     await preflight.checkBackups(preview.flags, { isNewShop: false, mayWrite: isCopy === false })

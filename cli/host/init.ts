@@ -111,6 +111,7 @@ async function checkHost(
   await Promise.all([
     // If no address is known to be this host's, one of the others may be.
     ...(own.length === 0 ? [] : others.map(checkPeer)),
+    preflight.checkAdminName(),
     preflight.checkAcme(flags),
     preflight.checkBackups(flags, { isNewShop: restore === null, mayWrite: !copy }),
   ])
@@ -132,16 +133,28 @@ async function restoreShop(host: Host, flags: InitCall['flags'], source: string,
   await host.writeFile(restoreRecordName, describeRestore(host, flags))
 }
 
-/** Returns the domain's name with or without www as an alias, if all its addresses are the domain's. */
-async function findAlias(
-  machine: Machine,
-  { domain }: InitCall['flags'],
-  { https }: NodeFlags,
+/**
+ * Returns the settings for the names that DNS allows, because all their addresses are the domain's: that
+ * with or without www as an alias, and one for the admin.
+ */
+export async function findOtherNames(
+  machine: Pick<Machine, 'resolve'>,
+  { https, adminUrl, adminHttp }: NodeFlags,
 ): Promise<Changes> {
-  if (https === null || https.files !== null || https.aliases.length > 0) return {}
-  const alias = domain.startsWith('www.') ? domain.slice('www.'.length) : `www.${domain}`
-  const [own, others] = await Promise.all([machine.resolve(domain), machine.resolve(alias)])
-  return others.length > 0 && others.every((address) => own.includes(address)) ? { SOUK_ALIAS: alias } : {}
+  if (https === null || https.files !== null) return {}
+  const { name: domain, aliases, otherNames } = https
+  const bare = domain.replace(/^www\./, '')
+  const [alias, admin] = [bare === domain ? `www.${domain}` : bare, `admin.${bare}`]
+  const own = await machine.resolve(domain)
+  const isUsable = async (name: string): Promise<boolean> => {
+    const addresses = otherNames.includes(name) ? [] : await machine.resolve(name)
+    return addresses.length > 0 && addresses.every((address) => own.includes(address))
+  }
+  const url = Object.assign(new URL(https.origin), { hostname: admin }).origin
+  return {
+    ...(aliases.length === 0 && (await isUsable(alias)) && { SOUK_ALIAS: alias }),
+    ...((adminUrl ?? adminHttp) === null && (await isUsable(admin)) && { SOUK_ADMIN_URL: url }),
+  }
 }
 
 /** Sets up a host without settings or without data, or finishes that after an interruption. */
@@ -169,7 +182,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({
-    ...(await findAlias(machine, flags, preview.flags)),
+    ...(await findOtherNames(machine, preview.flags)),
     ...changes,
     SOUK_P2P_PUBLIC: address,
   })
@@ -210,6 +223,7 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
   const outcome = await setUp(host, call)
   const {
     SOUK_PUBLIC_URL: shopUrl,
+    SOUK_ADMIN_URL: ownAdminUrl,
     SOUK_ADMIN_TOKEN_FILE: adminTokenFile = '',
     SOUK_SECRET_FILE: secretFile = '',
     SOUK_RECOVERY_FILE: recoveryFile = null,
@@ -219,8 +233,9 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     secretFile,
     joinTokenTtlMs,
   )
+  const adminUrl = `${ownAdminUrl || shopUrl}/admin`
   const text = [
-    `Admin: ${shopUrl}/admin`,
+    `Admin: ${adminUrl}`,
     `Log in with the key that \`sudo cat ${adminTokenFile}\` prints.`,
     ...(recoveryFile === null
       ? []
@@ -230,7 +245,7 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     '',
     `sudo souk join ${token}`,
   ].join('\n')
-  const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, recoveryFile, joinToken: token }
+  const json = { adminUrl, adminTokenFile, recoveryFile, joinToken: token }
   const { node, isCopy } = outcome.view
   return toResult(outcome, `${node} runs ${isCopy ? 'a copy of ' : ''}the shop at ${shopUrl}.`, {
     text,

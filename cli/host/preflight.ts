@@ -115,6 +115,14 @@ export class Preflight {
     return { own, others: all.filter((address) => !own.includes(address)) }
   }
 
+  /** Checks that the admin's name resolves, because the shop's own name then serves no admin. */
+  async checkAdminName(): Promise<void> {
+    const name = URL.parse(this.#settings['SOUK_ADMIN_URL'] ?? '')?.hostname
+    if (name === undefined || findDomain(this.#settings) === null) return
+    if ((await this.#machine.resolve(name)).length === 0)
+      this.fail('dns', `${name} has no public address. Give it the records of the shop’s domain.`)
+  }
+
   async #isOwn(address: string): Promise<boolean> {
     if (this.#machine.addresses.includes(address)) return true
     // A running node has the ports that the probe below needs.

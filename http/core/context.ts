@@ -4,6 +4,7 @@ import type { Context } from 'hono'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
 import { Authenticator } from './auth/auth.ts'
+import { Cookies } from './auth/cookies.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
 import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
@@ -17,6 +18,7 @@ import { BodyBuffer } from './server/body-buffer.ts'
 import { ClientIpResolver } from './server/client-ip.ts'
 import { ConnectionLimiter } from './server/connection-limiter.ts'
 import { Cors } from './server/cors.ts'
+import { Hosts } from './server/hosts.ts'
 import { LoadShedder } from './server/load-shedder.ts'
 import { RequestMetrics } from './server/metrics.ts'
 import { AttemptLimiter } from './server/rate-limits/attempt-limiter.ts'
@@ -45,6 +47,10 @@ export type HttpOptions = {
   readonly publicUrl: string | null
   /** The base of links that leave the shop. By default it is `publicUrl`, or else the node's own URL. */
   readonly shopUrl?: string
+  /** The admin's own base URL, equal on all nodes. By default the admin shares the storefront's host. */
+  readonly adminUrl?: string | null
+  /** Whether the admin is served only at a port of its own. */
+  readonly hasAdminPort?: boolean
   readonly passwordLinks: PasswordLinks
   /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
   readonly paymentUrl?: string | null
@@ -144,6 +150,7 @@ export function defineService<Service>(create: (shop: Services) => Service): (sh
 function createAuthServices(
   { node, signer, adminToken, logger, publicUrl }: HttpOptions,
   clientIps: ClientIpResolver,
+  hosts: Hosts,
 ) {
   const tokens = new SessionTokens(
     signer,
@@ -153,8 +160,10 @@ function createAuthServices(
   )
   const { apiKeys, people } = node
   const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
-  const auth = new Authenticator({ node, signer, clientIps, publicUrl, logger, ...credentials }, adminToken)
-  return { ...credentials, auth }
+  const cookies = new Cookies(clientIps)
+  const origin = { clientIps, publicUrl, hosts, cookies }
+  const auth = new Authenticator({ node, signer, logger, ...origin, ...credentials }, adminToken)
+  return { ...credentials, cookies, auth }
 }
 
 /** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
@@ -169,6 +178,8 @@ export function createServices(
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
+  const shopUrl = options.shopUrl ?? publicUrl ?? node.self.url
+  const hosts = new Hosts(shopUrl, options.adminUrl ?? null)
   const limits = computeIpLimits(options.shoppersPerAddress)
   const branding = new Branding(node)
   const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
@@ -180,9 +191,14 @@ export function createServices(
     now: options.now,
     publicUrl,
     signer,
-    ...createAuthServices(options, clientIps),
+    ...createAuthServices(options, clientIps, hosts),
     /** The base of links that leave the shop. */
-    shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
+    shopUrl,
+    /** The base of links to the admin and the console. */
+    adminUrl: hosts.adminUrl ?? shopUrl,
+    /** Whether snippets run at the admin's origin. */
+    isAdminOriginShared: hosts.adminUrl === null && options.hasAdminPort !== true,
+    hosts,
     paymentUrl,
     readRecoveryCode: options.readRecoveryCode ?? (() => null),
     clientIps,

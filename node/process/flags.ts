@@ -19,7 +19,7 @@ import {
   url,
   wholeNumber,
 } from './flag-values.ts'
-import { checkHttpsFlags, httpsFlags } from './https-flags.ts'
+import { checkHttpsFlags, domainName, httpsFlags } from './https-flags.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
@@ -71,6 +71,14 @@ export const nodeFlags = {
   'public-url': {
     value: 'URL',
     help: 'the shop’s base URL for absolute links, the same on all nodes; cookies are Secure if it is https',
+    schema: url,
+    optional: true,
+  },
+  'admin-url': {
+    value: 'URL',
+    help:
+      'base URL of the admin at a host name of its own, such as https://admin.shop.example, ' +
+      'which keeps snippets away from staff; the same on all nodes',
     schema: url,
     optional: true,
   },
@@ -312,6 +320,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
   if (given.heartbeatUrl !== null && given.heartbeatUrlFile !== null)
     throw new UsageError('--heartbeat-url and --heartbeat-url-file: give only one')
   checkStripeFlags(given)
+  checkAdminUrl(given)
   return {
     ...given,
     nodeConfig,
@@ -329,6 +338,19 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     themeDirectory: given.theme,
     backups: checkBackupFlags(given),
   }
+}
+
+function checkAdminUrl({ adminUrl, publicUrl, alias }: ParsedFlags): void {
+  if (adminUrl === null) return
+  if (publicUrl === null) throw new UsageError('--admin-url: give --public-url too')
+  const [admin, shop] = [new URL(adminUrl), new URL(publicUrl)]
+  if (admin.protocol !== shop.protocol) throw new UsageError('--admin-url: use the scheme of --public-url')
+  const { data: name } = domainName.safeParse(admin.hostname)
+  if (name === undefined) throw new UsageError('--admin-url: give a domain name, such as admin.shop.example')
+  // Cookies ignore the port, and a page may ask for the passkeys of any domain above its own.
+  if (`.${shop.hostname.replace(/\.$/, '')}`.endsWith(`.${name}`))
+    throw new UsageError('--admin-url: its host must not be that of --public-url, or a domain above it')
+  if (alias?.includes(name) === true) throw new UsageError('--admin-url: its host must not be in --alias')
 }
 
 function checkStripeFlags({

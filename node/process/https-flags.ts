@@ -91,7 +91,9 @@ export const httpsFlags = {
 /** The validated HTTPS configuration of a node. */
 export type HttpsConfig = NonNullable<ReturnType<typeof checkHttpsFlags>>
 
-type Given = FlagValues<typeof httpsFlags> & { readonly publicUrl: string | null }
+type Given = FlagValues<typeof httpsFlags> & {
+  readonly [flag in 'publicUrl' | 'adminUrl' | 'adminHttp']: string | null
+}
 
 /**
  * Returns the HTTPS configuration, or null without `--https`.
@@ -111,9 +113,14 @@ export function checkHttpsFlags(given: Given) {
     throw new UsageError('--https: give --public-url too, such as https://shop.example')
   if (https === httpRedirect) throw new UsageError('--https and --http-redirect: give different ports')
   const name = url.hostname.replace(/^\[|[\].]$/g, '')
+  const aliases = [...new Set(alias)].filter((other) => other !== name)
+  // With --admin-http, this port serves no admin.
+  const admin = given.adminHttp === null ? URL.parse(given.adminUrl ?? '') : null
   return {
     name,
-    aliases: [...new Set(alias)].filter((other) => other !== name),
+    aliases,
+    /** The names besides `name` that need a certificate. */
+    otherNames: admin === null ? aliases : [...aliases, domainName.parse(admin.hostname)],
     origin: url.origin,
     address: splitHostPort(https),
     redirect: httpRedirect === null ? null : splitHostPort(httpRedirect),

@@ -35,13 +35,13 @@ export function readOwnCertificate(
   readFile: (path: string, flag: string) => string,
 ): Certificate | null {
   if (config === null || config.files === null) return null
-  const { files, name, aliases } = config
+  const { files, name, otherNames } = config
   const refuse = (why: string) =>
     new UsageError(`--tls-cert-file ${files.chain}, --tls-key-file ${files.key}: ${why}`)
   const [chain, key] = [readFile(files.chain, 'tls-cert-file'), readFile(files.key, 'tls-key-file')]
   try {
     const certificate = parseCertificate(chain, key, name)
-    for (const alias of aliases) parseCertificate(chain, key, alias)
+    for (const other of otherNames) parseCertificate(chain, key, other)
     const { notBeforeMs, notAfterMs } = certificate
     if (notAfterMs <= Date.now())
       throw refuse(`the certificate expired at ${new Date(notAfterMs).toISOString()}`)
@@ -86,7 +86,7 @@ export function createHttpsPorts(
   dns: DnsResolver,
   own: () => Certificate | null,
 ): HttpsPorts {
-  const { name, aliases, files, redirect } = config
+  const { name, otherNames, files, redirect } = config
   const url = new URL(config.origin)
   const headers = { Host: url.host }
   // If the shop is at the standard port, so is the redirect, whichever local ports they are forwarded to.
@@ -97,7 +97,7 @@ export function createHttpsPorts(
   const addresses = new Map<string, readonly string[]>()
   return {
     name,
-    aliases,
+    aliases: otherNames,
     source:
       files === null
         ? { acme: createAcmeClient(config), cipher: createCipher(keyring) }

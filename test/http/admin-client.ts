@@ -19,7 +19,10 @@ export class AdminClient {
   }
 
   async get(path: string, at = this.#app): Promise<TestResponse> {
-    return await this.#request(path, {}, at)
+    const response = await this.#request(path, {}, at)
+    // A link's token moves into a cookie.
+    const location = response.headers.get('location') ?? ''
+    return /[?&]link=/.test(location) ? await this.#request(location, {}, at) : response
   }
 
   async post(path: string, fields: Fields, at = this.#app): Promise<TestResponse> {

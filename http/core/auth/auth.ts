@@ -1,6 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Context } from 'hono'
-import { generateCookie, getCookie } from 'hono/cookie'
 import type { CookieOptions } from 'hono/utils/cookie'
 import type { NodeApi, ApiKeys, People } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
@@ -9,7 +8,9 @@ import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
 import { getIncoming } from '../routes/input.ts'
 import type { ClientIpResolver } from '../server/client-ip.ts'
+import type { Hosts } from '../server/hosts.ts'
 import { WindowCounter } from '../server/rate-limits/window-counter.ts'
+import type { Cookies } from './cookies.ts'
 import { parseStaffName, toTokenStaff, roles, type Role, type Staff } from './roles.ts'
 import { requireCurrent, StaffSessions, toKeyStaff } from './staff-sessions.ts'
 import type { StaffTokens } from './staff-tokens.ts'
@@ -101,6 +102,8 @@ type Dependencies = {
   readonly apiKeys: ApiKeys
   readonly clientIps: ClientIpResolver
   readonly publicUrl: string | null
+  readonly hosts: Hosts
+  readonly cookies: Cookies
   readonly logger: Logger
 }
 
@@ -196,7 +199,7 @@ export class Authenticator {
       const staff = this.authenticateStaff(context, token, () => this.#readAdminName(context))
       return staff === null ? { kind: 'invalid' } : { kind: 'staff', staff }
     }
-    const cookie = getCookie(context, sessionCookie)
+    const cookie = this.#deps.cookies.read(context, sessionCookie)
     if (cookie === undefined) return { kind: 'none' }
     this.requireSameOrigin(context)
     return this.#authenticateSession(cookie, true)
@@ -237,8 +240,9 @@ export class Authenticator {
   #isOwnOrigin(context: Context, origin: string): boolean {
     const host = URL.parse(origin)?.host
     if (host === undefined || (isTls(context) && !origin.startsWith('https:'))) return false
+    if (host === new URL(context.req.url).host) return true
     // A proxy may have rewritten Host, while Origin still has the public host.
-    return host === new URL(context.req.url).host || host === this.#publicHost
+    return host === this.#publicHost && this.#deps.hosts.findSide(context) !== 'admin'
   }
 
   /**
@@ -280,12 +284,18 @@ export class Authenticator {
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
   }
 
+  /** Returns the token in the admin's cookie. It is empty without one, and at the storefront's own host. */
+  readStaffToken(context: Context): string {
+    const { hosts, cookies } = this.#deps
+    return hosts.findSide(context) === 'storefront' ? '' : (cookies.read(context, adminCookie) ?? '')
+  }
+
   /**
    * Returns the role of the admin's session. Somebody who must first add a passkey has none.
    * @throws `behind`
    */
   #findCookieRole(context: Context): Role | undefined {
-    const session = this.staffSessions.find(getCookie(context, adminCookie) ?? '')
+    const session = this.staffSessions.find(this.readStaffToken(context))
     return session?.person && this.#deps.people.mustEnroll(session.person) ? undefined : session?.staff.role
   }
 
@@ -305,7 +315,7 @@ export class Authenticator {
    * Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie.
    */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
-    return this.#setCookie(context, sessionCookie, shopper?.token ?? '', this.#getSessionOptions(shopper))
+    return this.#deps.cookies.create(context, sessionCookie, shopper?.token ?? '', this.#getSessionOptions(shopper))
   }
 
   /**
@@ -313,12 +323,12 @@ export class Authenticator {
    */
   createNameCookie(context: Context, shopper: Shopper | null, name: string | null): string {
     const options = { ...this.#getSessionOptions(name === null ? null : shopper), httpOnly: false }
-    return this.#setCookie(context, nameCookie, shortenName(name), options)
+    return this.#deps.cookies.create(context, nameCookie, shortenName(name), options)
   }
 
   /** Returns whether the request has the cookie for this name, or none if `name` is null. */
   hasNameCookie(context: Context, name: string | null): boolean {
-    return (getCookie(context, nameCookie) ?? '') === shortenName(name)
+    return (this.#deps.cookies.read(context, nameCookie) ?? '') === shortenName(name)
   }
 
   /**
@@ -326,7 +336,7 @@ export class Authenticator {
    * session.
    */
   createShopperCookie(context: Context, shopper: Shopper, name: string, value: string): string {
-    return this.#setCookie(context, name, value, this.#getSessionOptions(shopper))
+    return this.#deps.cookies.create(context, name, value, this.#getSessionOptions(shopper))
   }
 
   #getSessionOptions(shopper: Shopper | null): CookieOptions {
@@ -335,26 +345,16 @@ export class Authenticator {
   }
 
   /**
-   * Returns a Set-Cookie value scoped to /admin, or to the whole site at the `--https` port, where the
-   * console needs it too. Without `maxAge` (seconds), it lasts until the browser closes.
+   * Returns a Set-Cookie value for the admin. Without HTTPS, it is scoped to /admin. Without `maxAge`
+   * (seconds), it lasts until the browser closes.
    */
   createAdminCookie(context: Context, name: string, value: string, maxAge?: number): string {
     const age = maxAge === undefined ? {} : { maxAge }
-    const path = isTls(context) ? '/' : '/admin'
-    return this.#setCookie(context, name, value, { sameSite: 'Strict', path, ...age })
+    return this.#deps.cookies.create(context, name, value, { sameSite: 'Strict', path: '/admin', ...age })
   }
 
-  /**
-   * Returns the Set-Cookie values that delete an admin cookie, also one that was set while the shop was
-   * behind a proxy.
-   */
+  /** Returns the Set-Cookie values that delete an admin cookie. */
   deleteAdminCookie(context: Context, name: string): string[] {
-    const paths = isTls(context) ? ['/', '/admin'] : ['/admin']
-    return paths.map((path) => this.#setCookie(context, name, '', { sameSite: 'Strict', path, maxAge: 0 }))
-  }
-
-  #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {
-    const secure = this.#deps.clientIps.isSecure(getIncoming(context))
-    return generateCookie(name, value, { httpOnly: true, secure, ...options })
+    return [this.createAdminCookie(context, name, '', 0)]
   }
 }

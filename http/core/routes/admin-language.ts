@@ -1,6 +1,5 @@
-import type { Context } from 'hono'
 import { accepts } from 'hono/accepts'
-import { getCookie } from 'hono/cookie'
+import type { AppRequest } from '../context.ts'
 import { adminLanguages, withAdminLanguage, type AdminLanguage } from '../ui/i18n/admin.ts'
 
 /** The cookie that holds the language that a staff member chose. */
@@ -13,8 +12,8 @@ function findLanguage(tags: readonly string[]): AdminLanguage {
 }
 
 /** Runs a handler in the language that the staff member chose, or else in that of the browser. */
-export function inAdminLanguage<Result>(context: Context, work: () => Result): Result {
-  const chosen = getCookie(context, languageCookie) ?? ''
+export function inAdminLanguage<Result>({ shop, context }: AppRequest, work: () => Result): Result {
+  const chosen = shop.cookies.read(context, languageCookie) ?? ''
   const accepted = accepts(context, {
     header: 'Accept-Language',
     supports: [],

@@ -1,7 +1,6 @@
 /** Authentication for the admin UI. A cookie holds the session that a login has started. */
 
 import type { Context } from 'hono'
-import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../auth/auth.ts'
@@ -41,7 +40,7 @@ export function adminPage(permission: Permission) {
   const serve = async (shop: AppContext, context: Context, handler: (visit: AdminVisit) => PageResult) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)
-    const token = getCookie(context, adminCookie) ?? ''
+    const token = shop.auth.readStaffToken(context)
     await shop.staffTokens.catchUp(token)
     const session = shop.auth.staffSessions.find(token)
     if (session === null) return redirectToLogin(shop, context, token !== '')
@@ -53,7 +52,7 @@ export function adminPage(permission: Permission) {
       return seeOther(shop, findLandingPath(shop, staff))
     // Read-your-writes: if the browser has seen a newer catalog version on another node, wait for that
     // version.
-    const seen = Number(getCookie(context, versionCookie))
+    const seen = Number(shop.cookies.read(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
     const result = await runAuthorized({ shop, context, staff }, permission, handler)
     const href = context.req.method === 'GET' ? path + new URL(context.req.url).search : undefined
@@ -69,7 +68,7 @@ export function adminPage(permission: Permission) {
     return response
   }
   return createPageBuilder<AdminVisit, [RouteFacts] | []>(
-    (shop, context, handler) => inAdminLanguage(context, () => serve(shop, context, handler)),
+    (shop, context, handler) => inAdminLanguage({ shop, context }, () => serve(shop, context, handler)),
     shared,
   )
 }
@@ -80,12 +79,13 @@ export function adminPage(permission: Permission) {
  */
 export function restrictPage(page: Page): Page {
   const respond: Page['respond'] = async (shop, context) => {
-    await shop.staffTokens.catchUp(getCookie(context, adminCookie) ?? '')
+    await shop.staffTokens.catchUp(shop.auth.readStaffToken(context))
     try {
       shop.auth.requireViewer(context)
     } catch (error) {
       const mayLogIn = shop.audience === 'everybody' && wantsPage(context)
       if (!mayLogIn || !isSoukError(error) || error.code !== 'unauthorized') throw error
+      if (shop.hosts.findSide(context) === 'storefront') return seeOther(shop, shop.adminUrl + page.path)
       return seeOther(shop, `/admin/login${toQueryString({ next: page.path })}`)
     }
     return await page.respond(shop, context)

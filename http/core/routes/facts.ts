@@ -22,6 +22,8 @@ export type RouteFacts = {
    * page that a crawler may ask for in many variations. Shared pages and endpoints have it.
    */
   readonly isDeferrable?: boolean
+  /** Whether a link opens the page with a secret in `?token=`. The handler gets it from `readLink`. */
+  readonly hasLinkToken?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }

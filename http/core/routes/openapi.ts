@@ -175,7 +175,7 @@ export function buildOpenApiDocument(
   registry.registerComponent('securitySchemes', 'cookie', {
     type: 'apiKey',
     in: 'cookie',
-    name: sessionCookie,
+    name: shop.publicUrl?.startsWith('https:') === true ? `__Host-${sessionCookie}` : sessionCookie,
     description: 'Set with every new session. Writes accept it only from the same origin',
   })
   return shop.app.getOpenAPI31Document({

@@ -7,7 +7,6 @@ import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { isCleanText, isGuest } from '../../../node/util/ids.ts'
 import type { Shopper } from '../auth/auth.ts'
 import type { AppContext } from '../context.ts'
-import { strictTransportSecurity } from '../server/client-ip.ts'
 import { costs } from '../server/rate-limits/costs.ts'
 import { formatEmail } from '../ui/email.ts'
 import { adminLayout } from '../ui/layouts/admin-layout.ts'
@@ -18,7 +17,7 @@ import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
 import type { RouteFacts, PublicFacts } from './facts.ts'
 import { withHomeHeader } from './home-header.ts'
-import { decodeText, requireType, getIncoming, readUpload, readBody } from './input.ts'
+import { decodeText, requireType, readUpload, readBody } from './input.ts'
 import type { Problem } from './problems.ts'
 import type { Route } from './serve.ts'
 
@@ -152,28 +151,32 @@ export async function loadProfile(
   return toProfile((await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {})
 }
 
-/** The headers of every page. */
-export const securityHeaders = {
-  // This policy forbids inline scripts and styles, to limit cross-site scripting.
-  'Content-Security-Policy': [
+/** Returns a policy that forbids inline scripts and styles, to limit cross-site scripting. */
+function createPolicy(imageSources: string): string {
+  return [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "font-src 'self'",
-    "img-src 'self' data: https: http:",
+    `img-src ${imageSources}`,
     "connect-src 'self'",
     "frame-src 'self'",
     "form-action 'self'",
     "base-uri 'none'",
     "frame-ancestors 'none'",
-  ].join('; '),
+  ].join('; ')
+}
+
+/** The headers of a private page of the storefront. */
+export const securityHeaders = {
+  // A theme's CSS could tell another origin what the page shows, by the images that it loads.
+  'Content-Security-Policy': createPolicy("'self' data:"),
   'Cross-Origin-Opener-Policy': 'same-origin',
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Origin-Agent-Cluster': '?1',
   // With `no-referrer`, browsers send `Origin: null`, which can fail the CSRF check. Only a read-only page
   // sets it.
   'Referrer-Policy': 'same-origin',
-  'X-Content-Type-Options': 'nosniff',
   'X-DNS-Prefetch-Control': 'off',
   'X-Download-Options': 'noopen',
   'X-Frame-Options': 'DENY',
@@ -181,12 +184,17 @@ export const securityHeaders = {
   'X-XSS-Protection': '0',
 }
 
+/** The headers of shared pages, which show nothing private, and of the admin, which loads no theme. */
+export const remoteImageHeaders = {
+  ...securityHeaders,
+  'Content-Security-Policy': createPolicy("'self' data: https: http:"),
+}
+
 /** Adds the security headers that the handler has not set itself. */
-export function withSecurityHeaders(shop: AppContext, context: Context, response: Response): Response {
-  for (const [name, value] of Object.entries(securityHeaders))
+export function withSecurityHeaders(context: Context, response: Response): Response {
+  const headers = isForOperators(context.req.path) ? remoteImageHeaders : securityHeaders
+  for (const [name, value] of Object.entries(headers))
     if (!response.headers.has(name)) response.headers.set(name, value)
-  if (shop.clientIps.isSecure(getIncoming(context)))
-    response.headers.set('Strict-Transport-Security', strictTransportSecurity)
   return response
 }
 
@@ -203,7 +211,7 @@ export async function problemPage(shop: AppContext, context: Context, problem: P
     : await render(shop, shopperProblemView(problem, shop.i18n), storefrontLayout(shop))
   const credentials = shop.auth.tryAuthenticate(context)
   if (credentials.kind === 'session') withHomeHeader(shop, credentials.claims.user, response)
-  return withSecurityHeaders(shop, context, response)
+  return withSecurityHeaders(context, response)
 }
 
 /** Turns a handler's errors into error pages, for clients that accept HTML. */
@@ -221,7 +229,7 @@ export function withErrorPage(respond: Page['respond']): Page['respond'] {
 /** Adds security headers and error pages to a handler. */
 export function asPage(respond: Page['respond']): Page['respond'] {
   return withErrorPage(async (shop, context) =>
-    withSecurityHeaders(shop, context, await respond(shop, context)),
+    withSecurityHeaders(context, await respond(shop, context)),
   )
 }
 

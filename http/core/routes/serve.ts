@@ -8,6 +8,7 @@ import type { Cost } from '../server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '../server/rate-limits/metering.ts'
 import { type ServedRoute, type RouteSpec, toRouterPath } from './facts.ts'
 import { readHeader, type Incoming } from './input.ts'
+import { withoutLinkToken } from './link-tokens.ts'
 import { flagSchema } from './request-schemas.ts'
 import { ResponseFactory } from './responses.ts'
 import { requireVersion } from './versions.ts'
@@ -52,12 +53,23 @@ function serve(shop: AppContext, spec: Route): void {
     spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
   const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
   // The rate limit applies after the wait, because its error page is rendered too.
-  const respond = atVersion(shop, spec.isDeferrable === true ? deferred(shop, prepared) : prepared)
+  const current = atVersion(shop, spec.isDeferrable === true ? deferred(shop, prepared) : prepared)
+  const respond = atOwnHost(shop, spec.hasLinkToken === true ? withoutLinkToken(shop, current) : current)
   shop.routes.push(route)
   shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
     return respond(context)
   })
+}
+
+/** Wraps a handler, so that it redirects the requests that belong to the other host. */
+export function atOwnHost({ hosts, responses }: AppContext, handler: Handler): Handler {
+  if (hosts.adminUrl === null) return handler
+  return (context) => {
+    const url = hosts.findRedirect(context)
+    // Browsers would keep a permanent redirect after `--admin-url` has changed.
+    return url === null ? handler(context) : responses.empty(303, { Location: url, 'Cache-Control': 'no-store' })
+  }
 }
 
 /** Wraps a handler, so that it yields to all other work, and is skipped if the client leaves meanwhile. */

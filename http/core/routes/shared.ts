@@ -14,7 +14,7 @@ import { sharedViews } from '../ui/layouts/slots.ts'
 import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicFacts } from './facts.ts'
-import { type Page, securityHeaders, withErrorPage } from './page.ts'
+import { type Page, remoteImageHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = { readonly [name: string]: string }
@@ -37,7 +37,7 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
  * nginx keeps nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in
  * the past.
  */
-const pageHeaders = { ...securityHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
+const pageHeaders = { ...remoteImageHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
 /** Returns HTML as a representation. */
 export function toHtmlRepresentation(content: Html, headers: HeaderList): Representation {
@@ -74,7 +74,7 @@ export function sharedPage(path: string, facts: PageFacts, handler: SharedHandle
       if (shop.oldUrls?.isOld(shop, context) === true)
         throw new SoukError('not-found', 'there is no such page')
       const result = handler(toVisit(shop, context))
-      if ('type' in result) return withHeaders(securityHeaders, result)
+      if ('type' in result) return withHeaders(remoteImageHeaders, result)
       const view = sharedViews
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
@@ -110,8 +110,6 @@ function withHeaders(defaults: Readonly<HeaderList>, representation: Representat
   return { ...representation, headers: { ...defaults, ...representation.headers } }
 }
 
-const fileHeaders = { 'X-Content-Type-Options': 'nosniff' }
-
 /**
  * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are
  * tracked, so what the handler loads after it must never change.
@@ -122,9 +120,7 @@ export function sharedFile(
   handler: (shop: AppContext, params: Parameters, encoding: Encoding | null) => Promise<Representation>,
 ): Page {
   const respond: Page['respond'] = (shop, context) =>
-    shop.cache.respond(context, async (encoding) =>
-      withHeaders(fileHeaders, await handler(shop, context.req.param(), encoding)),
-    )
+    shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding))
   return { method: 'get', path, ...facts, respond }
 }
 

@@ -12,9 +12,6 @@ type ClientOptions = {
   readonly isPublicUrlSecure: boolean
 }
 
-/** The Strict-Transport-Security of responses to clients that use HTTPS: 180 days. */
-export const strictTransportSecurity = 'max-age=15552000'
-
 const unknownAddress = 'unknown'
 /** The length of a client's id in base64url: 96 bits. */
 const clientIdLength = 16

@@ -79,13 +79,17 @@ export class GracefulShutdown {
 
 /**
  * Returns a response class that disables keep-alive during shutdown, also for requests that arrived before
- * it.
+ * it. Each response is sent with the headers that `complete` returns.
  */
-export function createResponseClass(shutdown: GracefulShutdown): typeof ServerResponse {
+export function createResponseClass(
+  shutdown: GracefulShutdown,
+  complete: (request: IncomingMessage, headers: OutgoingHttpHeaders | undefined) => OutgoingHttpHeaders,
+): typeof ServerResponse {
   return class<Request extends IncomingMessage> extends ServerResponse<Request> {
     override writeHead(status: number, reason?: unknown, headers?: unknown): this {
       if (shutdown.isLeaving) this.shouldKeepAlive = false
-      return super.writeHead(status, reason as string, headers as OutgoingHttpHeaders)
+      const given = typeof reason === 'string' ? headers : (headers ?? reason)
+      return super.writeHead(status, complete(this.req, given as OutgoingHttpHeaders | undefined))
     }
   }
 }

@@ -10,6 +10,7 @@ import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import type { AppContext } from '../context.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
 import type { PublicAccess } from '../routes/audience.ts'
+import { toName } from './hosts.ts'
 import { createHttpServer, createRequestListener, rejectAll, type Fence } from './server.ts'
 import type { Address } from './shared-port.ts'
 
@@ -47,17 +48,15 @@ function limitHandshakes({ clientIps, limiter }: AppContext, log: ThrottledLog, 
   socket.destroy()
 }
 
-/** Returns the name in a Host header or a TLS handshake, as `--alias` has it. */
-function toName(host: string): string {
-  return host.toLowerCase().replace(/\.?(:\d+)?$/, '')
-}
-
-/** Returns what chooses an alias's certificate during a handshake. Any other name gets the domain's. */
-function createContextChooser({ node }: AppContext, aliases: readonly string[]) {
+/**
+ * Returns what chooses the certificate of an alias or the admin during a handshake. Any other name gets the
+ * domain's.
+ */
+function createContextChooser({ node, hosts }: AppContext, aliases: readonly string[]) {
   const contexts = new Map<string, { readonly chain: string; readonly context: SecureContext }>()
   return (servername: string, choose: (error: null, context?: SecureContext) => void): void => {
     const name = toName(servername)
-    const certificate = aliases.includes(name) ? node.certificates.current(name) : null
+    const certificate = aliases.includes(name) || hosts.isAdmin(name) ? node.certificates.current(name) : null
     if (certificate === null) return choose(null)
     const { chain } = certificate
     if (contexts.get(name)?.chain !== chain)
@@ -72,9 +71,10 @@ function createTlsServer(
   certificate: KeyPair,
   { aliases, origin }: PublicAddresses,
 ): Served {
+  const hasOtherNames = aliases.length > 0 || shop.hosts.adminUrl !== null
   const tls = {
     ...toTlsOptions(certificate),
-    ...(aliases.length > 0 && { SNICallback: createContextChooser(shop, aliases) }),
+    ...(hasOtherNames && { SNICallback: createContextChooser(shop, aliases) }),
     handshakeTimeout: shop.timeouts.headersMs,
   }
   const [serve, redirect] = [createRequestListener(shop), createRedirector(shop, origin)]
@@ -92,21 +92,21 @@ function createTlsServer(
 }
 
 /**
- * Returns the handler of port 80 and of the aliases. It ignores the Host header, so it can't be made to
- * redirect elsewhere.
+ * Returns the handler of port 80 and of the aliases. The Host header only chooses between the shop and the
+ * admin, so it can't be made to redirect elsewhere.
  */
-function createRedirector({ node }: AppContext, origin: string): RequestListener {
-  return ({ url = '' }, response) => {
+function createRedirector({ node, hosts, adminUrl }: AppContext, origin: string): RequestListener {
+  return ({ url = '', headers: { host } }, response) => {
+    const base = hosts.isAdmin(host) ? adminUrl : origin
     const send = (status: number, headers: object, body = ''): void => {
       response.writeHead(status, { ...headers, 'Content-Length': body.length, Connection: 'close' }).end(body)
     }
     if (!url.startsWith(challengePath))
-      return send(308, { Location: origin + (/^\/[!-~]*$/.test(url) ? url : '/') })
+      return send(308, { Location: base + (/^\/[!-~]*$/.test(url) ? url : '/') })
     const answer = node.certificates.answerChallenge(url.slice(challengePath.length))
     const headers = {
       'Content-Type': 'text/plain',
       'Cache-Control': 'no-store',
-      'X-Content-Type-Options': 'nosniff',
     }
     send(answer === null ? 404 : 200, headers, answer ?? '')
   }

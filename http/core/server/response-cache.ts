@@ -7,9 +7,9 @@ import type { NodeApi } from '../../../node/api.ts'
 import { LruMap } from '../../../node/util/lru.ts'
 import { ReadSet } from '../../../node/util/read-set.ts'
 import { type ServedRoute, getServedRoute } from '../routes/facts.ts'
-import { getIncoming, matchesEtag, readHeader, type Incoming } from '../routes/input.ts'
+import { matchesEtag, readHeader } from '../routes/input.ts'
 import type { HeaderList } from '../routes/responses.ts'
-import { type ClientIpResolver, strictTransportSecurity } from './client-ip.ts'
+import type { ClientIpResolver } from './client-ip.ts'
 import { type Encoding, compressFast, isWorthCompressing, negotiateEncoding } from './compression.ts'
 import type { RateLimiter } from './rate-limits/rate-limiter.ts'
 
@@ -130,7 +130,7 @@ export class ResponseCache {
     const { cost } = entry.route.spec
     limiter.charge('files', client, cost === 'free' ? 0 : cost.ms)
     this.counts.hits += 1
-    const reply = this.#toReply(entry, request, headers['if-none-match'])
+    const reply = this.#toReply(entry, headers['if-none-match'])
     response.writeHead(reply.status, reply.headers).end(reply.body)
     return entry.route
   }
@@ -144,11 +144,7 @@ export class ResponseCache {
     const { url } = context.req
     const key = toKey(url.slice(url.indexOf('/', 'https://'.length)), encoding)
     const send = (entry: Entry): Response => {
-      const { body, ...init } = this.#toReply(
-        entry,
-        getIncoming(context),
-        readHeader(context, 'if-none-match'),
-      )
+      const { body, ...init } = this.#toReply(entry, readHeader(context, 'if-none-match'))
       return new Response(body, init)
     }
     const cached = this.#find(key)
@@ -191,13 +187,12 @@ export class ResponseCache {
     entries.set(key, { ...entry, body }, sizeBytes)
   }
 
-  #toReply(entry: Entry, incoming: Incoming | undefined, ifNoneMatch: string | undefined) {
-    const { node, clientIps } = this.#deps
+  #toReply(entry: Entry, ifNoneMatch: string | undefined) {
+    const { node } = this.#deps
     const isUnchanged = matchesEtag(ifNoneMatch, entry.headers['ETag'])
     const headers = isUnchanged ? { ...entry.headers } : { ...entry.headers, ...entry.contentHeaders }
     headers['Souk-Node'] = node.self.node
     headers['Souk-Catalog-Version'] = String(node.catalog.version())
-    if (clientIps.isSecure(incoming)) headers['Strict-Transport-Security'] = strictTransportSecurity
     return isUnchanged
       ? { status: 304, headers, body: undefined }
       : { status: 200, headers, body: entry.body }

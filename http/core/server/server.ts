@@ -17,6 +17,7 @@ import { jsonSizeBytesMax } from '../limits.ts'
 import { toRouterPath } from '../routes/facts.ts'
 import { toProblemOrInternal, toProblem } from '../routes/problems.ts'
 import { hasBody } from './body-buffer.ts'
+import { commonHeaderLines, withCommonHeaders } from './common-headers.ts'
 import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
 import { createFetchHandler, serveCached } from './requests.ts'
 import { SharedPort, type Address } from './shared-port.ts'
@@ -59,7 +60,8 @@ function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socke
     return
   }
   const isTooLarge = error.code === 'HPE_HEADER_OVERFLOW'
-  rejectSocket(shop, socket, isTooLarge ? 'the headers are too large' : 'not an HTTP request')
+  const tooLarge = 'the headers are too large; in a browser, delete the cookies of this site'
+  rejectSocket(shop, socket, isTooLarge ? tooLarge : 'not an HTTP request')
 }
 
 /** Writes a 400 response directly to a socket that has no ServerResponse. */
@@ -71,6 +73,7 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
     `Content-Length: ${Buffer.byteLength(body)}`,
     `Souk-Node: ${node.self.node}`,
     `Souk-Catalog-Version: ${node.catalog.version()}`,
+    ...commonHeaderLines,
     'Connection: close',
   ]
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
@@ -127,7 +130,7 @@ export function createHttpServer(
   const { timeouts, bodies, connections } = shop
   const shutdown = new GracefulShutdown()
   const options = {
-    ServerResponse: createResponseClass(shutdown),
+    ServerResponse: createResponseClass(shutdown, (request, headers) => withCommonHeaders(shop, request, headers)),
     headersTimeout: timeouts.headersMs,
     // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer`
     // applies a shorter timeout to requests other than uploads.

@@ -58,6 +58,14 @@ export function formatSourceSet(image: ImageUrlParts): string {
 }
 
 /**
+ * Renders a thumbnail for a private page, which may load nothing from another host. An image that is not
+ * copied from there yet becomes the placeholder.
+ */
+export function privateThumbnail(src: string | null | undefined): Html {
+  return productImage(imageUrl(src).startsWith('/') ? src : null, '', 'thumbnail')
+}
+
+/**
  * Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from
  * `data-placeholder`.
  */

@@ -2,7 +2,7 @@ import type { ShopProfile } from '../../../node/ops/alerts/port.ts'
 import type { AppContext } from '../../core/context.ts'
 
 /** Returns what alerts need of the shop. An invited owner counts only after joining. */
-export function readShopProfile({ branding, people, shopUrl }: AppContext): ShopProfile {
+export function readShopProfile({ branding, people, adminUrl }: AppContext): ShopProfile {
   const owners = people.list().filter(({ role, joinedAt }) => role === 'owner' && joinedAt !== null)
-  return { name: branding.brand.name, url: shopUrl, owners: owners.map(({ email }) => email) }
+  return { name: branding.brand.name, url: adminUrl, owners: owners.map(({ email }) => email) }
 }

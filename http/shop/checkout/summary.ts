@@ -5,7 +5,7 @@ import type { CartItemView } from '../../../node/shop/carts/cart.ts'
 import { discountCodeLengthMax } from '../../../node/shop/discounts/discount.ts'
 import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
 import { hidden } from '../../core/ui/components.ts'
-import { productImage } from '../../core/ui/image.ts'
+import { privateThumbnail } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { decidesTax } from '../addresses/api-input.ts'
 import { countryName } from '../addresses/countries.ts'
@@ -167,7 +167,7 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
   })
   const row = (item: CartItemView): Html =>
     html`<li>
-      ${productImage(item.image, '', 'thumbnail')}
+      ${privateThumbnail(item.image)}
       <span class="item-details breakable">
         ${itemTitle(i18n, item)}<br />
         ${metadataHtml(item)}

@@ -12,6 +12,7 @@ import { isGuest, type UserId } from '../../../node/util/ids.ts'
 import { signToken, verifyToken } from '../../core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { shopper, tagged } from '../../core/routes/endpoint.ts'
+import { readLink } from '../../core/routes/link-tokens.ts'
 import { bestEffort, hasAccount, readForm, seeOther, visitors } from '../../core/routes/page.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
@@ -70,10 +71,10 @@ export const verificationRoutes = [
     await requestLink(visit)
     return verificationView(visit.shop, html`<p>${visit.shop.i18n.t('account.verify.sent')}</p>`)
   }),
-  visitors.get(path, { cost: costs.remote }, ({ shop, context, shopper: session }) => {
+  visitors.get(path, { cost: costs.remote, hasLinkToken: true }, ({ shop, context, shopper: session }) => {
     const { i18n } = shop
-    const token = context.req.query('token') ?? ''
-    const next = `${path}${toQueryString({ token })}`
+    const { id, token = '' } = readLink({ shop, context }) ?? {}
+    const next = `${path}${toQueryString({ link: id })}`
     const link = html`<a href="/login${toQueryString({ next })}">${i18n.t('orders.logOnLink')}</a>`
     if (!hasAccount(session))
       return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)

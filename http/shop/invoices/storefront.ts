@@ -79,7 +79,8 @@ function documentPage(
   end: string,
   respond: (visit: Visit, invoice: Invoice, access: OrderAccess) => PageResult,
 ) {
-  return visitors.get(`/orders/:id/invoices/:number${end}`, { cost: costs.remote }, async (visit) => {
+  const facts = { cost: costs.remote, hasLinkToken: true }
+  return visitors.get(`/orders/:id/invoices/:number${end}`, facts, async (visit) => {
     const { shop, context, shopper } = visit
     const id = pathOrder(context)
     const access = await openOrder(visit)

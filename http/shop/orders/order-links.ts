@@ -109,14 +109,18 @@ export class OrderLinks {
   /**
    * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session
    * cookie may belong to the other host. Returns null for any other URL, including an already swapped one, so
-   * redirects cannot loop.
+   * redirects cannot loop. The other host gets the link's `token` anew, because it lacks that cookie too.
    */
-  findOtherReturnUrl(requested: string): string | null {
+  findOtherReturnUrl(requested: string, token = ''): string | null {
     const { hostname, pathname, search, searchParams } = new URL(requested)
     const url = new URL(`${this.shopUrl}${pathname}${search}`)
     const other = otherLoopbackHost.get(hostname)
     if (other === undefined || hostname !== url.hostname || !searchParams.has('new')) return null
     url.hostname = other
+    if (token !== '') {
+      url.searchParams.delete('link')
+      url.searchParams.set('token', token)
+    }
     return url.href
   }
 }

@@ -43,14 +43,16 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider: Paym
   }
 }
 
+// Each request may cause one to the provider, whose rate limit all shoppers share.
+const cost = { ...costs.remote, counts: 'payments' } as const
+
 /** The page that forwards the shopper to the payment provider. */
 export const payPages = [
-  // Each request may cause one to the provider, whose rate limit all shoppers share.
-  visitors.get('/orders/:id/pay', { cost: { ...costs.remote, counts: 'payments' } }, async (visit) => {
+  visitors.get('/orders/:id/pay', { cost, hasLinkToken: true }, async (visit) => {
     const { shop, context } = visit
     const access = await openOrder(visit)
-    const token = context.req.query('token')
-    if (access === null) return seeOther(shop, `/orders/${pathOrder(context)}${toQueryString({ token })}`)
+    const link = context.req.query('link')
+    if (access === null) return seeOther(shop, `/orders/${pathOrder(context)}${toQueryString({ link })}`)
     const provider = getPaymentProvider(shop)
     const isPayable = listWaysToPay(shop, access.found.order).some(({ method }) => method === 'online')
     if (provider === null || !isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))

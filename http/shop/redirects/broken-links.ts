@@ -42,6 +42,8 @@ function toCountedPath(url: URL): string | null {
 
 /** Counts a request that was not found, in this node's memory. */
 export function countBrokenLink(shop: AppContext, context: Context, url: URL): void {
+  // An image is no link, and a theme's CSS could report a private page's values in its URL.
+  if ((context.req.header('sec-fetch-dest') ?? 'document') !== 'document') return
   const path = url.pathname.length > 1_000 ? null : toCountedPath(url)
   if (path !== null)
     shop.node.brokenLinks.count(path, computeClientId(shop.signer, shop.clientIps.of(context)))

@@ -135,7 +135,7 @@ async function redirect(shop: AppContext, context: Context): Promise<Response | 
   }
   // Browsers and CDNs would keep a 301 for ever, although staff can change it, and a page can return.
   const response = shop.responses.empty(301, { Location: location, 'Cache-Control': 'no-store' })
-  return withSecurityHeaders(shop, context, response)
+  return withSecurityHeaders(context, response)
 }
 
 /** Redirects old URLs, and counts the others. */

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { html } from 'hono/html'
 import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
@@ -51,8 +52,8 @@ function read({ shop, context }: AdminVisit) {
   return { ...value, revision, index }
 }
 
-function warningsHtml(snippet: Snippet): Html | '' {
-  const warnings = listWarnings(snippet)
+function warningsHtml(shop: AppContext, snippet: Snippet): Html | '' {
+  const warnings = listWarnings(shop, snippet)
   if (warnings.length === 0) return ''
   return html`<div class="notice breakable"><strong>${snippet.name}</strong>${itemList(warnings)}</div>`
 }
@@ -81,7 +82,7 @@ function listView(visit: AdminVisit): View {
   const empty = t('No snippets yet. A snippet adds HTML to your shop, such as an analytics tag or a chat.')
   const body = html`${pageHead(t('Snippets'), addLink(`${path}/new`, t('Add snippet')))}
   ${doneNotice(visit, msg('Snippet'))} ${httpsNotice} ${lacksPolicy ? policyNotice : ''}
-  ${snippets.map(warningsHtml)}
+  ${snippets.map((snippet) => warningsHtml(shop, snippet))}
   ${listTable('list', [t('Name'), t('Position'), t('Purpose'), t('Status')], rows, empty)}`
   return { title: t('Snippets'), body }
 }
@@ -154,11 +155,11 @@ const formPages = editPages({
     const { snippets, index } = read(visit)
     if (index >= 0) await writeSnippets(visit, { snippets: snippets.toSpliced(index, 1) }, revision)
   },
-  layout: (fields, { stored, isRejected }) => ({
+  layout: (fields, { shop, stored, isRejected }) => ({
     title: stored?.value.name ?? t('Add snippet'),
     listLabel: t('Snippets'),
     deleteWarning: msg('Its HTML can’t be restored. To pause a snippet, disable it instead.'),
-    intro: stored === null || isRejected ? '' : warningsHtml(stored.value),
+    intro: stored === null || isRejected ? '' : warningsHtml(shop, stored.value),
     fields: [
       section(
         t('Snippet'),

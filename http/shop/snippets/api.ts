@@ -8,7 +8,7 @@ import { snippetsSchema } from './schemas.ts'
 const warningsField = z
   .array(z.strictObject({ name: z.string(), message: z.string() }))
   .optional()
-  .describe('What won’t work, by the name of the snippet. It is ignored in a request')
+  .describe('What won’t work or is a risk, by the name of the snippet. It is ignored in a request')
 
 /** The endpoints that read and replace the snippets. */
 export const snippetRoutes = revisedEndpoints(
@@ -23,10 +23,10 @@ export const snippetRoutes = revisedEndpoints(
     name: 'Snippets',
     fields: { ...snippetsSchema.shape, warnings: warningsField },
     fromJson: ({ snippets }) => ({ snippets }),
-    toJson: ({ snippets }) => ({
+    toJson: ({ snippets }, shop) => ({
       snippets,
       warnings: snippets.flatMap((snippet) =>
-        listWarnings(snippet).map((message) => ({ name: snippet.name, message })),
+        listWarnings(shop, snippet).map((message) => ({ name: snippet.name, message })),
       ),
     }),
   },

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
+import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
@@ -98,8 +99,8 @@ const placeholderPattern = /\{\{\s*([\w.]+)\s*\}\}/g
 /** The elements that `browser/runtime.js` removes, besides `<noscript>`, and those that the policy blocks. */
 const blockedElements = new Set(['meta', 'base', 'title', 'object', 'embed'])
 
-/** Returns what won't work in a snippet, as sentences for staff. */
-export function listWarnings(snippet: Snippet): string[] {
+/** Returns what won't work in a snippet, and what it puts at risk, as sentences for staff. */
+export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snippet): string[] {
   const { scripts, elements, namedOrigins, hasBareText } = inspect(snippet)
   const code = scripts.join('\n')
   const origins = namedOrigins.filter((origin) => !snippet.origins.includes(origin))
@@ -131,5 +132,10 @@ export function listWarnings(snippet: Snippet): string[] {
       ? t('The noscript part is left out, because visitors without JavaScript can’t consent. The rest works.')
       : [],
     hasBareText ? t('Shoppers see its text as it is. If that is code, put it in a script element.') : [],
+    isAdminOriginShared && elements.some(({ name }) => name === 'script')
+      ? t(
+          'Its script runs at the admin’s address, where it could imitate the login. Ask your operator to give the admin its own host name with --admin-url.',
+        )
+      : [],
   ].flat()
 }

@@ -4,9 +4,7 @@
 
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { Context } from 'hono'
-import { getCookie } from 'hono/cookie'
 import { SoukError } from '../../../node/util/errors.ts'
-import { adminCookie } from '../../core/auth/auth.ts'
 import type { AppContext } from '../../core/context.ts'
 import { inAdminLanguage } from '../../core/routes/admin-language.ts'
 import { type Page, problemPage, securityHeaders } from '../../core/routes/page.ts'
@@ -57,7 +55,7 @@ async function withToken(shop: AppContext, context: Context, response: Response,
 }
 
 async function refuse(shop: AppContext, context: Context): Promise<Response> {
-  const response = await inAdminLanguage(context, () => {
+  const response = await inAdminLanguage({ shop, context }, () => {
     const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
     return problemPage(shop, context, toProblem(error))
   })
@@ -74,8 +72,8 @@ async function refuse(shop: AppContext, context: Context): Promise<Response> {
  */
 async function guardAdmin(shop: AppContext, context: Context, respond: Page['respond']): Promise<Response> {
   const { req } = context
-  const session = getCookie(context, adminCookie)
-  if (session === undefined) return await respond(shop, context)
+  const session = shop.auth.readStaffToken(context)
+  if (session === '') return await respond(shop, context)
   const token = hash('sha256', `${tokenParameter} ${session}`, 'base64url')
   const mode = req.header('sec-fetch-mode')
   const isRead = req.method === 'GET'

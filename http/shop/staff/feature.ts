@@ -7,7 +7,7 @@ import { keyRoutes } from './key-api.ts'
 import { keyPages } from './key-pages.ts'
 import { loginPages } from './login.ts'
 import { staffNotices } from './notices.ts'
-import { passkeyScript } from './passkeys.ts'
+import { passkeyScript, relatedOriginsFile } from './passkeys.ts'
 import { passwordPages } from './password-pages.ts'
 import { peopleRoutes } from './people-api.ts'
 import { peoplePages } from './people-pages.ts'
@@ -16,7 +16,7 @@ import { profilePages } from './profile.ts'
 /** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
   needs: [dashboardFeature],
-  routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages],
+  routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages, relatedOriginsFile],
   menu: [
     { section: 'team', position: 25, href: '/admin/staff', label: msg('Staff') },
     { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },

@@ -25,12 +25,12 @@ const secret = { type: 'password', lengthMax: 200, isVerbatim: true } as const
 
 /** Defines the admin's pages that need no login. They have no menu. */
 export const entryPage = createPageBuilder<AppRequest>((shop, context, handler) =>
-  inAdminLanguage(context, async () => {
+  inAdminLanguage({ shop, context }, async () => {
     shop.auth.requireSameOrigin(context)
     const result = await handler({ shop, context })
     if (result instanceof Response) return result
     const header = html`<header class="entry-head">
-      <a href="/"><img src="/assets/souk.svg" alt="" width="28" height="28" />${shop.branding.brand.name}</a>
+      <a href="${shop.hosts.homeHref}"><img src="/assets/souk.svg" alt="" width="28" height="28" />${shop.branding.brand.name}</a>
     </header>`
     return await render(shop, result, {
       ...adminLayout(shop),

@@ -84,7 +84,7 @@ export async function deliverInvitation(
   // The admin may have an address of its own (--admin-http), which only the owner's browser knows.
   const isFromPage = context.req.header('sec-fetch-site') === 'same-origin'
   const origin = isFromPage ? URL.parse(context.req.header('origin') ?? '')?.origin : undefined
-  const url = createUrl(shop, origin ?? shop.shopUrl, person, expiresAt)
+  const url = createUrl(shop, shop.hosts.adminUrl ?? origin ?? shop.shopUrl, person, expiresAt)
   const values = { shop: shop.branding.brand.name }
   const content = {
     subject: t('Your login to the admin of {shop}', values),
@@ -105,7 +105,7 @@ export async function sendResetLink(shop: AppContext, email: string): Promise<vo
   if (counter.count(key) >= resetMailsPerHourMax) return
   counter.increment(key)
   const values = { shop: shop.branding.brand.name }
-  const url = createUrl(shop, shop.shopUrl, person, people.now(hourMs))
+  const url = createUrl(shop, shop.adminUrl, person, people.now(hourMs))
   await send(shop, person, {
     subject: t('Reset your password for the admin of {shop}', values),
     intro: t('Somebody asked to reset your password. If it wasn’t you, ignore this email.'),

@@ -1,4 +1,3 @@
-import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { Person } from '../../../node/shop/staff/person.ts'
@@ -50,7 +49,7 @@ export async function enter(
   location: string,
 ): Promise<Response> {
   // A full disk must not keep operators out.
-  await shop.auth.staffSessions.end(getCookie(context, adminCookie) ?? '').catch(ignoreExpected)
+  await shop.auth.staffSessions.end(shop.auth.readStaffToken(context)).catch(ignoreExpected)
   return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
 }
 
@@ -80,7 +79,7 @@ export async function continueLogin(
   const ticket = staffTokens.sign('second-factor', { id, version, atMs: node.clusterTime.nowMs() })
   const content = html`${hidden({ ticket, next })}<button>${t('Use your passkey')}</button>`
   const body = html`<p>${t('Finish logging in with your passkey.')}</p>
-    ${passkeyForm(request, `${path}/passkey`, toRequestOptions(person), content)}
+    ${passkeyForm(request, `${path}/passkey`, toRequestOptions(request, person), content)}
     <p>
       <small>${t('If you lost it, ask an owner to reset your login. Owners can use the admin token.')}</small>
     </p>`
@@ -137,7 +136,7 @@ const passwordForm = actionForm({
         ${t('Log in with a passkey')}
       </button>`
     const body = html`${message} ${buttonForm(`${path}/password`, t('Log in'), '', Object.values(fields))}
-      ${passkeyForm(request, `${path}/passkey`, toRequestOptions(null), passkey)}
+      ${passkeyForm(request, `${path}/passkey`, toRequestOptions(request, null), passkey)}
       <p class="row spread">
         <a href="/admin/forgot">${t('Forgot your password?')}</a>
         <a href="${otherFormHref('token', typed)}">${t('Use the admin token or an API key')}</a>
@@ -210,7 +209,7 @@ export const loginPages = [
     return await attempt(logIn, (message) => passwordForm.show(request, { next }, message))
   }),
   entryPage.post('/admin/logout', { cost: costs.system }, async ({ shop, context }) => {
-    await shop.auth.staffSessions.end(getCookie(context, adminCookie) ?? '')
+    await shop.auth.staffSessions.end(shop.auth.readStaffToken(context))
     return seeOther(shop, '/', ...shop.auth.deleteAdminCookie(context, adminCookie))
   }),
   movedPage('get', '/admin/log-on', path),

@@ -8,6 +8,8 @@ import type { Passkey, Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
+import { publicFile } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -62,11 +64,11 @@ function readChallenge({ staffTokens, node }: AppContext, clientData: string): n
 }
 
 /**
- * Returns the origins at which passkeys work: the public URL, unless it is an IP address or insecure, and
+ * Returns the origins at which passkeys work: the admin's URL, unless it is an IP address or insecure, and
  * localhost.
  */
 function listOrigins({ shop, context }: AppRequest): URL[] {
-  const [configured, requested] = [new URL(shop.shopUrl), new URL(context.req.url)]
+  const [configured, requested] = [new URL(shop.adminUrl), new URL(context.req.url)]
   const isDomain = isIP(configured.hostname.replaceAll(/[[\]]/g, '')) === 0
   const locals = [configured, requested].filter(({ hostname }) => hostname === 'localhost')
   return isDomain && configured.protocol === 'https:' ? [configured, ...locals] : locals
@@ -76,7 +78,8 @@ function getExpectations(request: AppRequest) {
   const origins = listOrigins(request)
   return {
     expectedOrigin: origins.map(({ origin }) => origin),
-    expectedRPID: origins.map(({ hostname }) => hostname),
+    // A passkey from before `--admin-url` has the shop's name. The origin shows that no snippet has asked.
+    expectedRPID: [...origins, new URL(request.shop.shopUrl)].map(({ hostname }) => hostname),
     // `readChallenge` checks it.
     expectedChallenge: () => true,
   }
@@ -124,6 +127,7 @@ export async function addPasskey(
       return null
     const checks = {
       ...getExpectations(request),
+      expectedRPID: listOrigins(request).map(({ hostname }) => hostname),
       requireUserVerification: false,
       supportedAlgorithmIDs: algorithms,
     }
@@ -132,7 +136,8 @@ export async function addPasskey(
     const { id, counter, publicKey: bytes } = registrationInfo.credential
     const publicKey = Buffer.from(bytes).toString('base64url')
     if (Math.max(id.length, publicKey.length) > keyLengthMax) return null
-    return { id, publicKey, counter, name, createdAt: shop.people.now() }
+    const { rpID: rpId } = registrationInfo
+    return { id, publicKey, counter, rpId, name, createdAt: shop.people.now() }
   })
   return await shop.people.changeOwn(person, ({ passkeys, version }) => {
     if (findHolder(shop, passkey.id) !== undefined)
@@ -204,12 +209,25 @@ export function toCreationOptions({ branding }: AppContext, person: Person): obj
 }
 
 /** Returns the browser's options for a login, without the challenge. `known` is as in `verifyPasskey`. */
-export function toRequestOptions(known: Person | null): object {
+export function toRequestOptions({ shop, context }: AppRequest, known: Person | null): object {
+  const { hostname } = new URL(shop.adminUrl)
+  const hasOnlyFormer =
+    shop.hosts.findSide(context) === 'admin' && known?.passkeys.every(({ rpId }) => rpId !== hostname) === true
   return {
+    ...(hasOnlyFormer && { rpId: new URL(shop.shopUrl).hostname }),
     allowCredentials: toDescriptors(known),
     userVerification: known === null ? 'required' : 'preferred',
   }
 }
+
+/**
+ * Lets the admin's host use the passkeys of the shop's name even if it is no subdomain of that name (WebAuthn
+ * Level 3, related origins).
+ */
+export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: costs.file }, (shop) => {
+  if (shop.hosts.adminUrl === null) throw new SoukError('not-found', 'there is no such file')
+  return shop.responses.json({ origins: [shop.adminUrl] })
+})
 
 /**
  * Renders a form that asks the browser for a passkey, and submits it as `credential`. It says so where

@@ -5,6 +5,7 @@ import { html } from 'hono/html'
 import type { Person } from '../../../node/shop/staff/person.ts'
 import { actingAs } from '../../core/auth/actor.ts'
 import type { AppRequest } from '../../core/context.ts'
+import { readLink } from '../../core/routes/link-tokens.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { narrowView } from '../../core/ui/components.ts'
@@ -92,8 +93,8 @@ export const passwordPages = [
   entryPage.get(forgotPath, { cost: costs.system }, (request) => forgotForm.show(request)),
   entryPage.post(forgotPath, { cost: costs.system }, (request) => forgotForm.submit(request)),
   // Only submitting the form uses a link up, because e-mail scanners open links.
-  entryPage.get(linkPath, { cost: costs.system }, async (request) => {
-    const { token = '' } = request.context.req.query()
+  entryPage.get(linkPath, { cost: costs.system, hasLinkToken: true }, async (request) => {
+    const token = readLink(request)?.token ?? ''
     const person = await findLinkedPerson(request.shop, token)
     return person === null ? expiredView() : passwordForm.show({ ...request, person }, { token })
   }),

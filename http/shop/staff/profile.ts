@@ -1,11 +1,9 @@
 /** The page on which people change their own name, password and passkeys. */
 
-import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import type { Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { adminCookie } from '../../core/auth/auth.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
@@ -41,7 +39,7 @@ type OwnVisit = AdminVisit & { readonly person: Person; readonly loggedInAtMs: n
 
 /** Returns the request with its person, or null for the admin token and API keys. */
 function toOwnVisit(visit: AdminVisit): OwnVisit | null {
-  const session = visit.shop.auth.staffSessions.find(getCookie(visit.context, adminCookie) ?? '')
+  const session = visit.shop.auth.staffSessions.find(visit.shop.auth.readStaffToken(visit.context))
   return session?.person ? { ...visit, ...session, person: session.person } : null
 }
 

@@ -38,7 +38,7 @@ function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statem
 
 /** Returns the merchant's copy of a withdrawal. */
 function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Content {
-  const { i18n, shopUrl } = shop
+  const { i18n, adminUrl } = shop
   const { id, order, isLate } = withdrawal
   const title =
     order === null
@@ -51,7 +51,7 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
     blocks: [
       ...paragraph(isLate ? i18n.t('mail.merchant.withdrawalLate') : ''),
       receiptPanel(shop, withdrawal, statement),
-      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/withdrawals/${id}` },
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/withdrawals/${id}` },
     ],
   }
 }

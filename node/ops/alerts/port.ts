@@ -3,7 +3,7 @@ import type { WebhookPorts } from '../../shop/webhooks/port.ts'
 /** What an alert says about the shop, and whom it goes to. */
 export type ShopProfile = {
   readonly name: string
-  /** The base URL for links, without a trailing slash. */
+  /** The base URL for links to the admin and the console, without a trailing slash. */
   readonly url: string
   /** The e-mail addresses of the staff with the role `owner`. */
   readonly owners: readonly string[]

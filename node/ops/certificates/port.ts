@@ -50,7 +50,7 @@ export type AcmeClient = {
 export type HttpsPorts = {
   /** The shop's domain, in ASCII. */
   readonly name: string
-  /** The shop's other names, which redirect to it. */
+  /** The shop's other names: those that redirect to it, and the admin's. */
   readonly aliases: readonly string[]
   /** Where the certificate comes from: a CA, or the operator's files. */
   readonly source:

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import type { Setting } from '../../shop/settings/setting.ts'
 import { memberIdSchema, text } from '../../util/id-schemas.ts'
 
-/** The most names besides the domain. */
+/** The most names besides the domain and the admin's. */
 export const aliasesMax = 4
 /** Nodes disagree about the names or the CA during a rolling restart, so each name may have two entries. */
-const entriesMax = 2 * (1 + aliasesMax)
+const entriesMax = 2 * (2 + aliasesMax)
 
 const ciphertexts = z.record(text(), text())
 

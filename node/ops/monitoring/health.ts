@@ -425,8 +425,8 @@ function findAliasIssue({ aliases = [] }: HealthInput): HealthIssue | null {
   return {
     kind: 'alias',
     nodes: [],
-    sentence: `The certificate for the alias ${names} can’t be ordered.`,
-    remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias.`,
+    sentence: `The certificate for ${names} can’t be ordered.`,
+    remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias or --admin-url.`,
   }
 }
 

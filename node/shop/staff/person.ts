@@ -11,6 +11,8 @@ const passkeySchema = z.object({
   id: text(),
   publicKey: text(),
   counter: z.number(),
+  /** The host name for which it was created. Absent if that was not recorded. */
+  rpId: text().optional(),
   name: text(),
   createdAt: text(),
 })

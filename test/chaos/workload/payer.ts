@@ -78,7 +78,7 @@ export class Payer {
   /** Follows a payment link, and submits Stripe's page. Returns whether Stripe took the payment. */
   async #checkOut(id: string, link: string, method: 'card' | 'debit'): Promise<boolean> {
     const { random } = this.#options
-    const { response } = await this.#send('order.pay', toPath(link), {}, { order: id })
+    const { response } = await this.#openLink(id, link)
     const url = /^0; url=(.*\/c\/pay\/.*)$/.exec(String(response.headers['refresh']))?.[1]
     if (url === undefined || random.chance(0.1)) return false
     await sleep(random.between(0, typingMaxMs))
@@ -86,8 +86,7 @@ export class Payer {
     const session = this.#stripe.account.getSession(url)
     this.#paid.push({ id, amount: session.amount_total ?? 0 })
     // The others close the tab, so that only a webhook or polling finds their payment.
-    if (random.chance(0.3))
-      await this.#send('order.pay', toPath(session.success_url ?? ''), {}, { order: id })
+    if (random.chance(0.3)) await this.#openLink(id, session.success_url ?? '')
     return true
   }
 
@@ -104,6 +103,15 @@ export class Payer {
     const send = (): Promise<OperationResult> =>
       this.#send('order.refund', `/api/admin/orders/${id}/refunds`, request, { order: id, key: reference })
     await Promise.all(random.chance(0.3) ? [send(), send()] : [send()])
+  }
+
+  /** Follows the redirect that moves a link's token into a cookie. */
+  async #openLink(order: string, link: string): Promise<OperationResult> {
+    const first = await this.#send('order.pay', toPath(link), {}, { order })
+    const { location, 'set-cookie': cookies } = first.response.headers
+    if (location === undefined || cookies === undefined) return first
+    const [cookie = ''] = String(cookies).split(';')
+    return await this.#send('order.pay', String(location), { headers: { cookie } }, { order })
   }
 
   async #send(

@@ -167,6 +167,19 @@ describe('flags', () => {
     expect(nodeConfig.nodeUrl).toBe('http://127.0.0.1:8081')
   })
 
+  test('the admin’s URL needs a name of its own, which gets a certificate', () => {
+    const https = ['--https=[::]:443', '--http-redirect=[::]:80', '--alias=old.example']
+    const parse = (url: string) =>
+      run([...needed, ...https, '--public-url=https://www.shop.example', `--admin-url=${url}`])
+    expect(parse('https://admin.shop.example').https).toMatchObject({
+      aliases: ['old.example'],
+      otherNames: ['old.example', 'admin.shop.example'],
+    })
+    for (const host of ['www.shop.example:8443', 'shop.example', 'old.example', '192.0.2.1'])
+      expect(() => parse(`https://${host}`)).toThrow('--admin-url: ')
+    expect(() => parse('http://admin.shop.example')).toThrow('--admin-url: ')
+  })
+
   test('URLs become ASCII, which Stripe, sitemaps and HTTP headers require', () => {
     const urls = ['--public-url=https://Müller.example', '--payment-url=https://zahlung.例え.example/büro']
     expect(run([...needed, ...urls])).toMatchObject({

@@ -180,12 +180,16 @@ test(
   async () => {
     const site = await createAcmeSite('shop.test')
     const [host] = site.hosts
-    const alias = 'www.shop.test'
+    const [alias, admin] = ['www.shop.test', 'admin.shop.test']
     site.env['TEST_ADDRESSES'] = host.address
-    for (const name of [site.name, alias]) site.pebble.setAddresses(name, [host.address])
-    host.start('--expect=1', `--alias=${alias}`)
-    await until('the alias has a certificate', async () => (await host.status())?.aliases[0]?.expiresAt)
+    for (const name of [site.name, alias, admin]) site.pebble.setAddresses(name, [host.address])
+    host.start('--expect=1', `--alias=${alias}`, `--admin-url=https://${admin}:${site.port}`)
+    await until('the other names have certificates', async () =>
+      (await host.status())?.aliases.every(({ expiresAt }) => expiresAt !== null),
+    )
     await site.waitForPort(host)
+    const login = { servername: admin, path: '/admin/login', headers: { host: `${admin}:${site.port}` } }
+    expect((await site.get(host.address, login)).status).toBe(200)
     const getAlias = () =>
       site.get(host.address, {
         servername: alias,

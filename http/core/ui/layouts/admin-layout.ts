@@ -35,11 +35,11 @@ function nameHtml({ kind, name }: Staff): Html {
     : html`<div class="inline staff-name">${content}</div>`
 }
 
-function menuFoot(staff: Staff | null, next: string): Html {
+function menuFoot(shop: AppContext, staff: Staff | null, next: string): Html {
   return html`<div class="menu-foot">
     ${staff && nameHtml(staff)}
     <div class="row">
-      <a href="/">${t('View shop')}</a>
+      <a href="${shop.hosts.homeHref}">${t('View shop')}</a>
       <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
       ${staff && languageForm(next)}
     </div>
@@ -94,7 +94,7 @@ export function adminLayout(
     </button>
     ${isReader ? html`<small>${t('You have read-only access to this page.')}</small>` : ''}
     <nav id="admin-menu" aria-label="${t('Admin')}" popover>
-      ${menuHtml(shop, staff, path)} ${menuFoot(staff, next)}
+      ${menuHtml(shop, staff, path)} ${menuFoot(shop, staff, next)}
     </nav>
   </header>`
   const server = html`<strong id="node">${node.self.node}</strong>`

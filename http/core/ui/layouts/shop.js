@@ -41,7 +41,8 @@ const loginLink = document.querySelector('template#account')?.previousElementSib
 let accountLinks = []
 function showAccount() {
   if (!loginLink) return
-  const [, name] = /(?:^|; )souk_account=([^;]+)/.exec(document.cookie) ?? []
+  const cookie = location.protocol === 'https:' ? '__Host-souk_account' : 'souk_account'
+  const [, name] = RegExp(`(?:^|; )${cookie}=([^;]+)`).exec(document.cookie) ?? []
   const template = /** @type {HTMLTemplateElement} */ (document.getElementById('account'))
   for (const element of [loginLink, ...accountLinks]) element.remove()
   if (name === undefined) return template.before(loginLink)

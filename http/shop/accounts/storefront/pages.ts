@@ -22,6 +22,7 @@ import { shopperForm, unchecked, shopperFormHtml } from '../../../core/ui/forms/
 import type { MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
+import { forgetLinks } from '../../../core/routes/link-tokens.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
@@ -161,7 +162,8 @@ function accountForm(path: string, cost: Cost, run: AccountAction): Page {
 function loggedOutResponse({ shop, context }: Visit): Response {
   const session = shop.auth.createSessionCookie(context, null)
   const name = shop.auth.createNameCookie(context, null, null)
-  return seeOther(shop, '/', session, name, itemCountCookie(shop, context, { items: [] }))
+  const itemCount = itemCountCookie(shop, context, { items: [] })
+  return seeOther(shop, '/', session, name, itemCount, ...forgetLinks({ shop, context }))
 }
 
 /** All storefront pages for accounts, including password reset. */

@@ -6,6 +6,7 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
+import { readLink } from '../../../core/routes/link-tokens.ts'
 import { bestEffort, readForm, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { hidden, narrowView } from '../../../core/ui/components.ts'
@@ -88,8 +89,8 @@ export const passwordResetPages = [
     return await requestForm.show(visit, { email })
   }),
   visitors.post('/forgot', { cost: costs.remote }, requestForm.submit),
-  visitors.get('/new-password', { cost: costs.remote }, (visit) => {
-    const { token = '' } = visit.context.req.query()
+  visitors.get('/new-password', { cost: costs.remote, hasLinkToken: true }, (visit) => {
+    const token = readLink(visit)?.token ?? ''
     const claims = visit.shop.passwordLinks.verify(token)
     // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes
     // it.

@@ -10,7 +10,8 @@
   const showItemCount = () => {
     const number = document.getElementById('cart-number')
     if (number === null) return
-    const [, count = '0'] = /(?:^|; )souk_items=(\d+)/.exec(document.cookie) ?? []
+    const name = location.protocol === 'https:' ? '__Host-souk_items' : 'souk_items'
+    const [, count = '0'] = RegExp(`(?:^|; )${name}=(\\d+)`).exec(document.cookie) ?? []
     number.textContent = count
     number.hidden = count === '0'
   }

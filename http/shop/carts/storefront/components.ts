@@ -1,12 +1,10 @@
 import type { Context } from 'hono'
-import { generateCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
 import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { sessionLifetimeMs } from '../../../core/limits.ts'
-import { getIncoming } from '../../../core/routes/input.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -91,10 +89,9 @@ export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
   const count = cart.items.reduce((sum, { quantity }) => sum + quantity, 0)
-  return generateCookie('souk_items', String(count), {
-    path: '/',
+  return shop.cookies.create(context, 'souk_items', String(count), {
+    httpOnly: false,
     sameSite: 'Lax',
-    secure: shop.clientIps.isSecure(getIncoming(context)),
     maxAge: sessionLifetimeMs / 1_000,
   })
 }

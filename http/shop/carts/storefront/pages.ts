@@ -2,7 +2,6 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
-import { getCookie } from 'hono/cookie'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { toLineId, withMetadata } from '../../../../crdt/lines.ts'
@@ -16,6 +15,7 @@ import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { metadataValueLengthMax } from '../../../../node/util/metadata.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
+import type { AppRequest } from '../../../core/context.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
 import { renderStorefront, readForm, seeOther, visitors, type Page } from '../../../core/routes/page.ts'
@@ -24,7 +24,7 @@ import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { productImage } from '../../../core/ui/image.ts'
+import { privateThumbnail } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { productPath } from '../../catalog/paths.ts'
@@ -136,7 +136,7 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   const available = isAvailable(shop, item)
   const { variant, handle, forSale } = item
   const title = itemTitle(i18n, item)
-  const image = productImage(item.image, '', 'thumbnail')
+  const image = privateThumbnail(item.image)
   const href = `${productPath(handle)}${toQueryString({ variant })}`
   const thumbnail = forSale
     ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>`
@@ -305,8 +305,8 @@ const additionCookie = 'souk_addition'
  * everybody. The key changes only when the browser receives the cart page, which confirms the addition. So a
  * retry or a double click repeats it.
  */
-function deriveAdditionKey(context: Context, shopper: Shopper, change: CartChange): string {
-  return deriveIdempotencyKey(shopper.claims.id, JSON.stringify([getCookie(context, additionCookie), change]))
+function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, change: CartChange): string {
+  return deriveIdempotencyKey(shopper.claims.id, JSON.stringify([shop.cookies.read(context, additionCookie), change]))
 }
 
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
@@ -316,7 +316,7 @@ async function add({ shop, context, shopper, form }: CartFormRequest<z.output<ty
   const { cart } = await shop.node.carts.change(
     shopper.claims.user,
     change,
-    form.key ?? deriveAdditionKey(context, shopper, change),
+    form.key ?? deriveAdditionKey({ shop, context }, shopper, change),
   )
   chargeMetadata({ shop, context }, shopper.claims.user, cart, change)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }

@@ -127,12 +127,12 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
-function nextStepHtml(job: ImportJob): Html | '' {
+function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs } = job
   if (state !== 'done') return ''
   if (!dryRun && kind)
     return html`<p><a href="/admin/${kind}" role="button">${t(listTexts[kind].list)}</a></p>`
-  if (!dryRun) return html`<p><a href="/" role="button">${t('View shop')}</a></p>`
+  if (!dryRun) return html`<p><a href="${shop.hosts.homeHref}" role="button">${t('View shop')}</a></p>`
   if (importedAs !== undefined)
     return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
@@ -175,7 +175,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : translateMessage(problem.message))} ${countsHtml(job)}
-    ${nextStepHtml(job)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
+    ${nextStepHtml(shop, job)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
     <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>
   </section>`

@@ -1,7 +1,6 @@
 /** The admin order list, with filters and bulk actions that fit each tab. */
 
 import { randomUUID } from 'node:crypto'
-import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -236,7 +235,7 @@ function restoreFilter(text: string | undefined): FormValues {
 async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const { shop, context, staff } = visit
   if (Object.keys(context.req.query()).length === 0)
-    return seeOther(shop, listHref(restoreFilter(getCookie(context, filterCookie))))
+    return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
   const given = Object.fromEntries(
     Object.entries(nonEmptyQuery(context)).filter(([name]) => !Object.hasOwn(doneMessages, name)),
   )
@@ -277,7 +276,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
  */
 async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
   const { order } = await shop.node.orders.get(pathOrder(context))
-  const filter = restoreFilter(getCookie(context, filterCookie))
+  const filter = restoreFilter(shop.cookies.read(context, filterCookie))
   const { local: _local, ...given } = checkQuery({ ...filter, limit: String(pageLength) }, adminOrdersQuery)
   const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given)
   const isLater = oldest === (context.req.query('direction') !== 'previous')

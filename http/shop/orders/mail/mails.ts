@@ -278,7 +278,7 @@ function omitTypedText(order: OrderRecord): OrderRecord {
  */
 function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined || isByStaff(order)) return null
-  const { i18n, shopUrl, node } = shop
+  const { i18n, adminUrl, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const confirmBy = getConfirmationDeadline(order)
@@ -292,7 +292,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
       ...paragraph(
         confirmBy ? i18n.t('mail.merchant.orderConfirm', { time: formatZonedTime(i18n, confirmBy) }) : '',
       ),
-      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/orders/${id}` },
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${id}` },
       ...orderSummary(i18n, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
       ...orderDetails(shop, order),
@@ -301,7 +301,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
 }
 
 /** Tells the merchant to stop a parcel, if it is still there. */
-function describeCancellationRequest({ i18n, shopUrl }: AppContext, { order }: ShopEvent): MailDraft | null {
+function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined) return null
   const title = i18n.t('mail.merchant.cancelTitle', { number: order.number ?? '' })
   return {
@@ -310,7 +310,7 @@ function describeCancellationRequest({ i18n, shopUrl }: AppContext, { order }: S
     title,
     intro: i18n.t('mail.merchant.cancelText'),
     blocks: [
-      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/orders/${order.id}` },
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${order.id}` },
     ],
   }
 }

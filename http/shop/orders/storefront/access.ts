@@ -2,6 +2,7 @@
 
 import type { OrderReadResult } from '../../../../node/shop/orders/order.ts'
 import { ignoreNotFound } from '../../../../node/util/errors.ts'
+import { readLink } from '../../../core/routes/link-tokens.ts'
 import type { Visit } from '../../../core/routes/page.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -11,7 +12,7 @@ import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../ord
 import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
-type Link = { readonly scope: LinkScope; readonly token: string }
+type Link = { readonly scope: LinkScope; readonly id: string }
 
 /** An order, as far as the visitor may see it. `link` is null for its shopper. */
 export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
@@ -23,30 +24,30 @@ export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<O
   return found && { found, link: null }
 }
 
-/** Returns the order in the path if the URL has a valid token for it, or else null. */
+/** Returns the order in the path if the visitor's link has a valid token for it, or else null. */
 export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAccess | null> {
   const id = pathOrder(context)
-  const token = context.req.query('token') ?? ''
-  const claims = getOrderLinks(shop).verify(token)
-  if (claims?.id !== id) return null
+  const link = readLink({ shop, context })
+  const claims = link && getOrderLinks(shop).verify(link.token)
+  if (link === null || claims?.id !== id) return null
   const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
   if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
   const { contact: _contact, note: _note, ...anonymous } = found.order
-  return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, token } }
+  return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, id: link.id } }
 }
 
-/** Returns the order in the path, by the session or else by the URL's token. Null if neither opens it. */
+/** Returns the order in the path, by the session or else by the link. Null if neither opens it. */
 export async function openOrder(visit: Visit): Promise<OrderAccess | null> {
   return (await openOwnOrder(visit)) ?? (await openLinkedOrder(visit))
 }
 
-/** Returns the path of one of an order's pages, with the token that the visitor needs there. */
+/** Returns the path of one of an order's pages, with the link that the visitor needs there. */
 export function orderPath({ found, link }: OrderAccess, page = '', query: FormValues = {}): string {
-  return `/orders/${found.order.id}${page}${toQueryString({ ...query, token: link?.token })}`
+  return `/orders/${found.order.id}${page}${toQueryString({ ...query, link: link?.id })}`
 }
 
-/** Keeps the token of a page that was opened by a link out of the Referer header. */
+/** Keeps the URL of a page that was opened by a link out of the Referer header. */
 export function withoutReferrer({ link }: OrderAccess, view: View): View {
   return link === null ? view : { ...view, headers: { ...view.headers, 'Referrer-Policy': 'no-referrer' } }
 }

@@ -33,7 +33,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
-import { productImage } from '../../../core/ui/image.ts'
+import { privateThumbnail } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
@@ -183,7 +183,7 @@ function orderLines({ i18n, node }: AppContext, order: OrderRecord): Html | '' {
   if (lines.length === 0) return ''
   const remarks = describeCredited(i18n, order)
   const rows = lines.map((line, index) => ({
-    photo: productImage(node.catalog.variant(line.variant)?.image, '', 'thumbnail'),
+    photo: privateThumbnail(node.catalog.variant(line.variant)?.image),
     title: line.title,
     metadata: metadataHtml(line),
     detail: `${describeLine(i18n, order, line)}${remarks[index]}`,

@@ -29,6 +29,7 @@ import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
 import { chargeMetadata } from '../../carts/metadata.ts'
+import { readLink } from '../../../core/routes/link-tokens.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { requireOrder } from '../actions.ts'
 import { getOrderLinks } from '../order-links.ts'
@@ -315,11 +316,12 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const own = await openOwnOrder(visit)
   if (own !== null) return await orderPage(visit, own)
-  const otherUrl = getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url)
+  const link = readLink(visit)
+  const otherUrl = getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
   if (otherUrl !== null) return seeOther(shop, otherUrl)
   const linked = await openLinkedOrder(visit)
   if (linked !== null) return await orderPage(visit, linked)
-  if (context.req.query('token') !== undefined)
+  if (link !== null)
     return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
   if (shopper === null) return anonymousView(visit)
   throw new SoukError('not-found', 'there is no such order')
@@ -331,7 +333,7 @@ export const orderPages = [
   visitors.get('/orders', { cost: costs.orderList }, async (visit) =>
     visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
   ),
-  visitors.get('/orders/:id', { cost: costs.remote }, showOrder),
+  visitors.get('/orders/:id', { cost: costs.remote, hasLinkToken: true }, showOrder),
   visitors.post('/orders/:id/cancel', { cost: costs.accountChange }, async (visit) => {
     const { shop, context } = visit
     const shopper = shop.auth.requireShopper(context)

@@ -60,7 +60,7 @@ function startConfirmation(first) {
     const marks = (purposes.length === 0 ? ['necessary'] : granted).map((name) => `${order.number} ${name}`)
     const known = /** @type {string[] | null} */ (readStored(purchasesKey)) ?? []
     const isNew = marks.length === 0 ? isFirstView : marks.some((mark) => !known.includes(mark))
-    const cookies = document.cookie.split('; ').filter((cookie) => !cookie.startsWith('souk_'))
+    const cookies = document.cookie.split('; ').filter((cookie) => !/^(__Host-)?souk_/.test(cookie))
     const { color, font, colorScheme } = getComputedStyle(frame)
     const style = { color, font, colorScheme }
     // The frame has no origin that could be named.

@@ -75,7 +75,7 @@ describe('access at --https', needs(program('openssl')), () => {
     for (const [headers, status] of [
       [{}, 401],
       [{ authorization: 'Bearer wrong' }, 401],
-      [{ cookie: `souk_admin=${token}; souk_session=${token}` }, 401],
+      [{ cookie: `__Host-souk_admin=${token}; __Host-souk_session=${token}` }, 401],
       [{ authorization: `Bearer ${token}` }, 403],
       [asAdmin, 200],
     ] as const)
@@ -102,7 +102,7 @@ describe('access at --https', needs(program('openssl')), () => {
     expect((await send('/admin/login', { ...form, origin: 'http://shop.test' }, body)).status).toBe(403)
     const { headers } = await send('/admin/login', { ...form, origin }, body)
     const [cookie = ''] = String(headers['set-cookie']).split(';')
-    expect(headers).toMatchObject({ location: '/cluster', 'strict-transport-security': 'max-age=15552000' })
+    expect(headers).toMatchObject({ location: '/cluster', 'strict-transport-security': 'max-age=31536000' })
     expect(headers['set-cookie']).toContain(`${cookie}; Path=/; HttpOnly; Secure; SameSite=Strict`)
     expect(await statuses({ cookie })).toEqual(restricted.map(() => 200))
     expect((await send('/api/admin/log-level', { cookie })).status).toBe(401)

@@ -31,7 +31,6 @@ describe('storefront', () => {
     expect(text).toContain('/drawings/placeholder.svg')
     expect(text).not.toContain('n1')
     expect(headers.get('content-security-policy')).toContain("script-src 'self'")
-    expect(headers.get('x-content-type-options')).toBe('nosniff')
     expect(text).not.toMatch(/<script(?! src| type="application\/ld\+json")|<style| style=| on\w+=/)
     const lamps = (await get('/?q=lamp&sort=')).text
     expect(lamps).toContain('Brass Lamp')

@@ -28,7 +28,7 @@ test('a form from the public URL passes the CSRF check, even if a proxy rewrote 
   const app = await startNode('https://shop.example')
   const { token } = await guest(app)
   const add = async (origin: string): Promise<number> => {
-    const headers = { cookie: `souk_session=${token}`, origin }
+    const headers = { cookie: `__Host-souk_session=${token}`, origin }
     return (await fetchFrom(app, '/api/cart/items', { json: { sku: 'LAMP', quantity: 1 }, headers })).status
   }
   expect(await add('https://shop.example')).toBe(200)

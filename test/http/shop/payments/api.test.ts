@@ -160,7 +160,7 @@ describe('an integration', () => {
   test('staff names and payment references are hidden from the shopper', async () => {
     const { app, id, shopper } = await atPayment()
     await patch(app, id, { status: 'paid', reference: 'secret-1' }, { 'souk-admin': 'Zoe' })
-    const cookie = { cookie: `souk_session=${shopper.cookie('souk_session')}` }
+    const cookie = { cookie: shopper.cookieHeader }
     for (const path of [`/api/orders/${id}`, '/api/orders']) {
       const { text, status } = await fetchFrom(app, path, { headers: cookie })
       expect(status).toBe(200)

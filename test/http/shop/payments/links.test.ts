@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { orderLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { buyLamps, buyerContact, configure } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, signer, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, openLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'
 import { readMails } from '../mail/mailbox.ts'
 
@@ -52,7 +52,7 @@ test('a shopper who returns in another browser sees the payment arrive, but not 
 test('the order’s own shopper keeps their actions, whatever the token', async () => {
   const { app, id, token, links } = await placeOrder()
   for (const path of [links.url({ id }), `/orders/${id}?token=expired`])
-    expect((await fetchFrom(app, path, { token })).text).toContain(`action="/orders/${id}/cancel"`)
+    expect((await openLink(app, path, { token })).text).toContain(`action="/orders/${id}/cancel"`)
 })
 
 test('a token that is forged, expired or for another order offers the lookup', async () => {
@@ -87,7 +87,7 @@ test('an erasure ends the links, while the order is open and after it has closed
 })
 
 test('a corrected email address ends the earlier links, and a corrected name does not', async () => {
-  const { app, id, links, visitor } = await placeOrder()
+  const { app, id, links } = await placeOrder()
   const correct = async (change: object): Promise<string[]> => {
     await app.node.orders.correctContact(id, { contact: { ...buyerContact, ...change } })
     const { order } = await app.node.orders.get(id)
@@ -95,7 +95,7 @@ test('a corrected email address ends the earlier links, and a corrected name doe
     return [links.url(order), links.returnUrls(order).unpaidUrl, reference]
   }
   const open = async (paths: string[]): Promise<number[]> =>
-    await Promise.all(paths.map(async (path) => (await visitor.open(path)).status))
+    await Promise.all(paths.map(async (path) => (await new Shopper(app).open(path)).status))
   const first = await correct({})
   await correct({ name: 'Erika Gabler' })
   expect(await open(first)).toEqual([200, 200, 200])

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {
   asAdmin,
-  fetchFrom,
+  fetchFrom, openLink,
   guest,
   stockedShop,
   type ShopOptions,
@@ -53,7 +53,7 @@ test('a shopper who returns in another browser sees the payment, without a webho
   expect(headers.get('refresh')).toBe(`0; url=${session.url}`)
   account.pay(session.id)
   await expect
-    .poll(async () => (await fetchFrom(app, session.success_url!)).text)
+    .poll(async () => (await openLink(app, session.success_url!)).text)
     .toContain('received your payment')
 })
 
@@ -97,7 +97,7 @@ test('while Stripe fails, the payment link says why, and works again later', asy
   expect(status).toBe(503)
   expect(headers.get('retry-after')).toBe('5')
   expect(headers.get('refresh')).toBeNull()
-  expect(text).toMatch(/unavailable right now[^]*href="\/orders\/\w+\?token=/)
+  expect(text).toMatch(/unavailable right now[^]*href="\/orders\/\w+\?link=/)
   expect((await admin('/admin')).text).toContain('Stripe can’t be reached')
   stripe.lose = () => null
   account.intercept = ({ method }) => (method === 'POST' ? errorResponse(400, 'amount_too_small') : undefined)

@@ -2,11 +2,11 @@ import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { toTokenStaff } from '../../../../http/core/auth/roles.ts'
 import type { AppContext } from '../../../../http/core/context.ts'
-import { securityHeaders } from '../../../../http/core/routes/page.ts'
+import { remoteImageHeaders, securityHeaders } from '../../../../http/core/routes/page.ts'
 import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { writeSnippets } from '../../../../http/shop/snippets/actions.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, signer, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, openLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { putSnippets } from '../../../fixtures/snippets.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '../../admin-client.ts'
 
@@ -15,7 +15,6 @@ const tracker = {
   html: `<script src="${origin}/t.js"></script><script>\r\ntrack()</script>`,
   origins: [origin],
 }
-const strictPolicy = securityHeaders['Content-Security-Policy']
 const page = { headers: { accept: 'text/html' } }
 
 test('only shared pages allow the origins and scripts of their snippets', async () => {
@@ -39,7 +38,8 @@ test('only shared pages allow the origins and scripts of their snippets', async 
   for (const path of [...paths, `/orders/${id}?new=true`, '/admin', '/admin/products/lamp', '/cluster']) {
     const { headers, text } = await fetchFrom(app, path, { token, headers: clerk.headers() })
     expect(path).toEqual(path)
-    expect(headers.get('content-security-policy')).toEqual(strictPolicy)
+    const strict = /^\/(admin|cluster)/.test(path) ? remoteImageHeaders : securityHeaders
+    expect(headers.get('content-security-policy')).toEqual(strict['Content-Security-Policy'])
     expect(text).not.toContain(`${origin}/t.js`)
     expect(headers.get('cross-origin-opener-policy')).toBe('same-origin')
     expect(path).toEqual(path)
@@ -57,7 +57,7 @@ test('a purchase is the return from paying, in the session that has ordered', as
   const { paidUrl, unpaidUrl } = links.returnUrls({ id: id as OrderId })
   const mailed = links.url({ id: id as OrderId })
   const readData = async (path: string, session = {}) =>
-    /id="snippet-data">([^<]*)/.exec((await fetchFrom(app, path, session)).text)?.[1]
+    /id="snippet-data">([^<]*)/.exec((await openLink(app, path, session)).text)?.[1]
   const data = await readData(paidUrl, { token })
   expect(JSON.parse(data!)).toMatchObject({ order: { number: 'S-000001', total: 259.98 } })
   expect(data).not.toMatch(new RegExp(`${id}|token|Ada|Bazaar`))

@@ -1,7 +1,7 @@
 /** Passkeys, with an authenticator that can misbehave. `test/browser/staff.test.ts` uses that of Chromium. */
 
-import { expect, test, vi } from 'vitest'
-import { startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createTestNode, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { hire, isLoggedIn, logIn, readToken, SoftwarePasskey, toEmail } from '../../staff.ts'
 
@@ -47,6 +47,22 @@ test('a user-verified passkey alone logs in at the shop origin, any node, once p
   const use = async (at: TestNode) => (await new AdminClient(at).post(path, { credential })).status
   expect((await Promise.all(apps.map(use))).toSorted((one, other) => one - other)).toEqual([303, 401, 401])
   expect(await use(app)).toBe(401)
+})
+
+test('at a new host, the admin takes an earlier passkey, but not what the storefront has asked for', async () => {
+  const { app: before } = await startShop({ http })
+  const { passkey } = await hireWithPasskey(before, 'Ada', 'owner')
+  const adminUrl = 'https://admin.shop.test'
+  const app = { ...createTestNode(before.host, { ...http, adminUrl }), url: adminUrl }
+  onTestFinished(app.app.close)
+  const { client, response } = await logIn(app, 'Ada')
+  expect(response.text).toContain('rpId&quot;:&quot;shop.test')
+  const use = async (origin: string) =>
+    (await client.post(path, { credential: await passkey.assert(client, { origin }) })).status
+  expect(await use(SoftwarePasskey.origin)).toBe(401)
+  expect(await use(adminUrl)).toBe(303)
+  const related = await fetchFrom(app, `${SoftwarePasskey.origin}/.well-known/webauthn`)
+  expect(related.json).toEqual({ origins: [adminUrl] })
 })
 
 test('with a passkey, no password, reset by e-mail or other person’s passkey is enough', async () => {

@@ -13,7 +13,7 @@ import {
   adminToken,
   asAdmin,
   createTestNode,
-  fetchFrom,
+  fetchFrom, openLink,
   startShop,
   type TestNode,
 } from '../../../fixtures/shop.ts'
@@ -24,7 +24,7 @@ const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>
   fetchFrom(app, `${staffPath}${path}`, { method, headers: asAdmin, json })
 const openLink = async (app: TestNode, token: string) =>
-  (await fetchFrom(app, `/admin/new-password?token=${token}`)).status
+  (await openLink(app, `/admin/new-password?token=${token}`)).status
 const skip = (app: TestNode, ms: number) => {
   const { clusterTime } = app.node
   for (const clock of ['nowMs', 'calendarMs'] as const)

@@ -1,0 +1,43 @@
+import type { Context } from 'hono'
+import { generateCookie, getCookie } from 'hono/cookie'
+import type { CookieOptions } from 'hono/utils/cookie'
+import { getIncoming } from '../routes/input.ts'
+import type { ClientIpResolver } from '../server/client-ip.ts'
+
+const hostPrefix = '__Host-'
+
+/**
+ * Reads and creates all cookies. Over HTTPS, their names have the prefix `__Host-`, and no other counts.
+ * Browsers accept such a cookie only from this host and for the path `/`, so neither another host of the
+ * domain nor a longer path can override it. Names are given without the prefix.
+ */
+export class Cookies {
+  readonly #clientIps: ClientIpResolver
+
+  constructor(clientIps: ClientIpResolver) {
+    this.#clientIps = clientIps
+  }
+
+  read(context: Context, name: string): string | undefined {
+    return getCookie(context, this.#getPrefix(context) + name)
+  }
+
+  /** Returns the names of the request's cookies that begin with `start`. Browsers send the oldest first. */
+  listNames(context: Context, start: string): string[] {
+    const prefix = this.#getPrefix(context)
+    return Object.keys(getCookie(context))
+      .filter((name) => name.startsWith(prefix + start))
+      .map((name) => name.slice(prefix.length))
+  }
+
+  /** Returns a Set-Cookie value, which is HttpOnly by default. `path` applies only without HTTPS. */
+  create(context: Context, name: string, value: string, options: CookieOptions): string {
+    const prefix = this.#getPrefix(context)
+    const secure = prefix === '' ? {} : { secure: true, path: '/' }
+    return generateCookie(prefix + name, value, { httpOnly: true, path: '/', ...options, ...secure })
+  }
+
+  #getPrefix(context: Context): string {
+    return this.#clientIps.isSecure(getIncoming(context)) ? hostPrefix : ''
+  }
+}

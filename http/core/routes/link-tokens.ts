@@ -1,0 +1,74 @@
+/**
+ * Moves the token of a link out of the address bar. `?token=` redirects to `?link=`, which names the cookie
+ * that now has the token. Neither half opens the page alone: the URL is worthless in another browser, and a
+ * snippet, whose requests carry the cookie, does not know the URL. Nothing is used up, so a mail scanner
+ * changes nothing, and each link has its own cookie, so tabs don't interfere.
+ */
+
+import { hash } from 'node:crypto'
+import type { Context } from 'hono'
+import type { AppContext, AppRequest } from '../context.ts'
+import { costs } from '../server/rate-limits/costs.ts'
+import { admit, type Handler } from '../server/rate-limits/metering.ts'
+
+const cookieStart = 'souk_link_'
+const cookieMaxAgeSeconds = 86_400
+/** How many links a browser keeps. With `tokenPattern`, they take at most half of a proxy's usual 8 kB. */
+export const linksMax = 6
+const tokenPattern = /^[\w.-]{1,600}$/
+const idPattern = /^[\w-]{22}$/
+
+function createCookie({ shop, context }: AppRequest, name: string, token: string): string {
+  // `Strict` would withhold it from the redirect, if the link was on another site.
+  const options = { sameSite: 'Lax', maxAge: token === '' ? 0 : cookieMaxAgeSeconds } as const
+  return shop.cookies.create(context, name, token, options)
+}
+
+function listCookies({ shop, context }: AppRequest): string[] {
+  return shop.cookies
+    .listNames(context, cookieStart)
+    .filter((name) => idPattern.test(name.slice(cookieStart.length)))
+}
+
+function redirect(request: AppRequest, token: string): Response {
+  const { shop, context } = request
+  admit(shop, context, costs.file)
+  const id = hash('sha256', token, 'base64url').slice(0, 22)
+  const url = new URL(context.req.url)
+  url.searchParams.delete('token')
+  url.searchParams.set('link', id)
+  const response = shop.responses.empty(303, {
+    Location: url.pathname + url.search,
+    'Cache-Control': 'no-store',
+  })
+  if (!tokenPattern.test(token)) return response
+  const name = cookieStart + id
+  const others = listCookies(request).filter((other) => other !== name)
+  response.headers.append('Set-Cookie', createCookie(request, name, token))
+  for (const oldest of others.slice(0, 1 - linksMax))
+    response.headers.append('Set-Cookie', createCookie(request, oldest, ''))
+  return response
+}
+
+/** Wraps the handler of a route with the fact `hasLinkToken`. */
+export function withoutLinkToken(shop: AppContext, handler: Handler): Handler {
+  return (context: Context) => {
+    const token = context.req.query('token')
+    return token === undefined ? handler(context) : redirect({ shop, context }, token)
+  }
+}
+
+/**
+ * Returns the link by which a page was opened, or null. Pass `id` on to other pages as the parameter `link`.
+ * `token` is not verified, and is empty if this browser does not have it.
+ */
+export function readLink({ shop, context }: AppRequest): { id: string; token: string } | null {
+  const id = context.req.query('link')
+  if (id === undefined) return null
+  return { id, token: shop.cookies.read(context, cookieStart + id) ?? '' }
+}
+
+/** Returns the Set-Cookie values that delete the tokens of all links. */
+export function forgetLinks(request: AppRequest): string[] {
+  return listCookies(request).map((name) => createCookie(request, name, ''))
+}

@@ -1,0 +1,23 @@
+/** The names that `souk init` adds to a domain. */
+
+import { expect, test } from 'vitest'
+import { findOtherNames } from '../../cli/host/init.ts'
+import { parseFlags } from '../../node/process/flags.ts'
+
+const needed = [
+  ...['--name=n1', '--data=/tmp/x', '--secret-file=s', '--admin-token-file=a'],
+  ...['--https=[::]:443', '--http-redirect=[::]:80', '--public-url=https://www.shop.example'],
+]
+
+function find(adminAddresses: string[], ...flags: string[]) {
+  const resolve = async (name: string) => (name === 'admin.shop.example' ? adminAddresses : ['192.0.2.1'])
+  return findOtherNames({ resolve }, parseFlags([...needed, ...flags], {}, 'localhost'))
+}
+
+test('the admin gets its own name only if that points at the shop’s hosts', async () => {
+  const alias = { SOUK_ALIAS: 'shop.example' }
+  expect(await find(['192.0.2.1'])).toEqual({ ...alias, SOUK_ADMIN_URL: 'https://admin.shop.example' })
+  expect(await find([])).toEqual(alias)
+  expect(await find(['192.0.2.1', '192.0.2.9'])).toEqual(alias)
+  expect(await find(['192.0.2.1'], '--admin-http=127.0.0.1:9090')).toEqual(alias)
+})

@@ -1,0 +1,50 @@
+/** The tokens of links leave the address bar. */
+
+import { expect, test } from 'vitest'
+import { linksMax } from '../../../../http/core/routes/link-tokens.ts'
+import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { fetchFrom, signer, stockedShop } from '../../../fixtures/shop.ts'
+import { Shopper } from '../../../fixtures/shopper.ts'
+import { placeGuestOrder } from '../../admin-client.ts'
+import { invite } from '../../staff.ts'
+
+test('every page that a link opens redirects to a URL without the token', async () => {
+  const { app } = await stockedShop()
+  const order = ['', '/pay', '/invoices/1', '/invoices/1/pdf'].map((page) => `/orders/o1${page}`)
+  for (const path of [...order, '/new-password', '/verify-email', '/admin/new-password']) {
+    const { headers } = await fetchFrom(app, `${path}?new=true&token=secret`)
+    expect(headers.get('location')).toMatch(new RegExp(`^${path}\\?new=true&link=[\\w-]{22}$`))
+    expect(headers.get('set-cookie')).toMatch(/=secret; Max-Age=86400; Path=\/; HttpOnly; SameSite=Lax$/)
+  }
+})
+
+test('two orders stay open in two tabs, after a mail scanner has followed their links', async () => {
+  const { app } = await stockedShop()
+  const links = new OrderLinks(signer, '', () => app.node.clusterTime.nowMs())
+  const visitor = new Shopper(app)
+  const tabs = new Map<string, string>()
+  for (const name of ['Ada', 'Grace']) {
+    const url = links.url({ id: (await placeGuestOrder(app, name)).id as OrderId })
+    await new Shopper(app).open(url)
+    await visitor.open(url)
+    tabs.set(name, visitor.path)
+  }
+  for (const [name, path] of tabs) expect((await visitor.open(path)).text).toContain(name)
+})
+
+test('neither the URL nor the cookie opens the page alone', async () => {
+  const { app } = await stockedShop()
+  const { token } = await invite(app, 'Ada', 'owner')
+  const visitor = new Shopper(app)
+  expect((await visitor.open(`/admin/new-password?token=${token}`)).status).toBe(200)
+  expect((await new Shopper(app).open(visitor.path)).status).toBe(410)
+  expect((await visitor.open('/admin/new-password')).status).toBe(410)
+})
+
+test('links can’t fill a browser with cookies', async () => {
+  const visitor = new Shopper((await stockedShop()).app)
+  for (let count = 0; count <= linksMax; count++) await visitor.open(`/verify-email?token=t${count}`)
+  await visitor.open(`/verify-email?token=${'a'.repeat(601)}`)
+  expect(visitor.cookieHeader.match(/(?<==)\w+/g)).toEqual(['t1', 't2', 't3', 't4', 't5', 't6'])
+})

@@ -39,7 +39,10 @@ test('a node takes a payment, reloads its key, refunds once, and stores no secre
       { hash: '*' },
     )
     const path = `/api/admin/orders/${order['id']}`
-    const page = (await fetch(order['paymentUrl']!)).headers.get('refresh')!.replace('0; url=', '')
+    const link = await fetch(order['paymentUrl']!, { redirect: 'manual' })
+    const headers = { cookie: link.headers.getSetCookie()[0]!.split(';')[0]! }
+    const forwarding = await fetch(new URL(link.headers.get('location')!, link.url), { headers })
+    const page = forwarding.headers.get('refresh')!.replace('0; url=', '')
     await fetch(page, { method: 'POST', body: 'method=card' })
     await expect.poll(() => stripe.deliveries, patience).toEqual([200, 200])
     expect(await call('GET', path, admin)).toMatchObject({ status: 'paid', paid: { amount: 12_999 } })

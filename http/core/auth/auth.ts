@@ -315,7 +315,12 @@ export class Authenticator {
    * Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie.
    */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
-    return this.#deps.cookies.create(context, sessionCookie, shopper?.token ?? '', this.#getSessionOptions(shopper))
+    return this.#deps.cookies.create(
+      context,
+      sessionCookie,
+      shopper?.token ?? '',
+      this.#getSessionOptions(shopper),
+    )
   }
 
   /**

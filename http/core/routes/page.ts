@@ -228,9 +228,7 @@ export function withErrorPage(respond: Page['respond']): Page['respond'] {
 
 /** Adds security headers and error pages to a handler. */
 export function asPage(respond: Page['respond']): Page['respond'] {
-  return withErrorPage(async (shop, context) =>
-    withSecurityHeaders(context, await respond(shop, context)),
-  )
+  return withErrorPage(async (shop, context) => withSecurityHeaders(context, await respond(shop, context)))
 }
 
 /** Returns a 303 redirect that sets the given cookies. */

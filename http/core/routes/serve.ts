@@ -68,7 +68,9 @@ export function atOwnHost({ hosts, responses }: AppContext, handler: Handler): H
   return (context) => {
     const url = hosts.findRedirect(context)
     // Browsers would keep a permanent redirect after `--admin-url` has changed.
-    return url === null ? handler(context) : responses.empty(303, { Location: url, 'Cache-Control': 'no-store' })
+    return url === null
+      ? handler(context)
+      : responses.empty(303, { Location: url, 'Cache-Control': 'no-store' })
   }
 }
 

@@ -130,7 +130,9 @@ export function createHttpServer(
   const { timeouts, bodies, connections } = shop
   const shutdown = new GracefulShutdown()
   const options = {
-    ServerResponse: createResponseClass(shutdown, (request, headers) => withCommonHeaders(shop, request, headers)),
+    ServerResponse: createResponseClass(shutdown, (request, headers) =>
+      withCommonHeaders(shop, request, headers),
+    ),
     headersTimeout: timeouts.headersMs,
     // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer`
     // applies a shorter timeout to requests other than uploads.

@@ -16,7 +16,16 @@ import { profilePages } from './profile.ts'
 /** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
   needs: [dashboardFeature],
-  routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages, relatedOriginsFile],
+  routes: [
+    peopleRoutes,
+    keyRoutes,
+    peoplePages,
+    profilePages,
+    keyPages,
+    loginPages,
+    passwordPages,
+    relatedOriginsFile,
+  ],
   menu: [
     { section: 'team', position: 25, href: '/admin/staff', label: msg('Staff') },
     { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },

@@ -30,7 +30,9 @@ export const entryPage = createPageBuilder<AppRequest>((shop, context, handler) 
     const result = await handler({ shop, context })
     if (result instanceof Response) return result
     const header = html`<header class="entry-head">
-      <a href="${shop.hosts.homeHref}"><img src="/assets/souk.svg" alt="" width="28" height="28" />${shop.branding.brand.name}</a>
+      <a href="${shop.hosts.homeHref}"
+        ><img src="/assets/souk.svg" alt="" width="28" height="28" />${shop.branding.brand.name}</a
+      >
     </header>`
     return await render(shop, result, {
       ...adminLayout(shop),

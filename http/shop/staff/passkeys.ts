@@ -212,7 +212,8 @@ export function toCreationOptions({ branding }: AppContext, person: Person): obj
 export function toRequestOptions({ shop, context }: AppRequest, known: Person | null): object {
   const { hostname } = new URL(shop.adminUrl)
   const hasOnlyFormer =
-    shop.hosts.findSide(context) === 'admin' && known?.passkeys.every(({ rpId }) => rpId !== hostname) === true
+    shop.hosts.findSide(context) === 'admin' &&
+    known?.passkeys.every(({ rpId }) => rpId !== hostname) === true
   return {
     ...(hasOnlyFormer && { rpId: new URL(shop.shopUrl).hostname }),
     allowCredentials: toDescriptors(known),

@@ -8,7 +8,7 @@ import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { buyerContact } from '../../fixtures/invoices.ts'
 import { until } from '../../fixtures/real-cluster.ts'
-import { adminToken, fetchFrom, guest, stock } from '../../fixtures/shop.ts'
+import { adminToken, fetchFrom, followLink, guest, stock } from '../../fixtures/shop.ts'
 import { signEvent } from '../../fixtures/stripe/connection.ts'
 import { company, seller, transfer } from '../../http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
@@ -171,7 +171,7 @@ async function deliverStripeEvent(): Promise<void> {
 
 async function orderOnline() {
   const online = await order({ LAMP: 2 }, { paymentMethod: 'online' })
-  await fetchFrom(shop.app, String(online.placed['paymentUrl']))
+  await followLink(shop.app, String(online.placed['paymentUrl']))
   return { ...online, session: stripe.account.sessions.at(-1)!.id }
 }
 

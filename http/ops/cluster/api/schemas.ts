@@ -132,7 +132,9 @@ export const clusterResponse = responseObject('Cluster', {
   isCopy: z.boolean().describe('Whether this shop is a copy, which sends nothing and writes no backups.'),
   condition: healthSchema,
   certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
-  aliases: z.array(certificateSchema).describe('The certificates that this node orders for `--alias` and `--admin-url`'),
+  aliases: z
+    .array(certificateSchema)
+    .describe('The certificates that this node orders for `--alias` and `--admin-url`'),
   commitIndex: z.int(),
   appliedIndex: z.int(),
   catalog: z.object({ version: z.int(), digest: z.string() }),

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
+import { forgetLinks } from '../../../core/routes/link-tokens.ts'
 import {
   loadProfile,
   seeOther,
@@ -22,7 +23,6 @@ import { shopperForm, unchecked, shopperFormHtml } from '../../../core/ui/forms/
 import type { MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { forgetLinks } from '../../../core/routes/link-tokens.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'

@@ -15,7 +15,6 @@ import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { metadataValueLengthMax } from '../../../../node/util/metadata.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
-import type { AppRequest } from '../../../core/context.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
 import { renderStorefront, readForm, seeOther, visitors, type Page } from '../../../core/routes/page.ts'
@@ -306,7 +305,10 @@ const additionCookie = 'souk_addition'
  * retry or a double click repeats it.
  */
 function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, change: CartChange): string {
-  return deriveIdempotencyKey(shopper.claims.id, JSON.stringify([shop.cookies.read(context, additionCookie), change]))
+  return deriveIdempotencyKey(
+    shopper.claims.id,
+    JSON.stringify([shop.cookies.read(context, additionCookie), change]),
+  )
 }
 
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {

@@ -225,7 +225,8 @@ export const brandPages = editPages({
           ${textsHint}
           ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
         </p>`,
-      buttons: html`<button>${t('Save')}</button> <a href="${visit.shop.hosts.homeHref}">${t('View shop')}</a>`,
+      buttons: html`<button>${t('Save')}</button>
+        <a href="${visit.shop.hosts.homeHref}">${t('View shop')}</a>`,
     }
   },
 })

@@ -15,6 +15,7 @@ import { isGuest, parseOrderId } from '../../../../node/util/ids.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
+import { readLink } from '../../../core/routes/link-tokens.ts'
 import { readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
@@ -29,7 +30,6 @@ import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
 import { chargeMetadata } from '../../carts/metadata.ts'
-import { readLink } from '../../../core/routes/link-tokens.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { requireOrder } from '../actions.ts'
 import { getOrderLinks } from '../order-links.ts'
@@ -317,12 +317,12 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   const own = await openOwnOrder(visit)
   if (own !== null) return await orderPage(visit, own)
   const link = readLink(visit)
-  const otherUrl = getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
+  const otherUrl =
+    getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
   if (otherUrl !== null) return seeOther(shop, otherUrl)
   const linked = await openLinkedOrder(visit)
   if (linked !== null) return await orderPage(visit, linked)
-  if (link !== null)
-    return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
+  if (link !== null) return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
   if (shopper === null) return anonymousView(visit)
   throw new SoukError('not-found', 'there is no such order')
 }

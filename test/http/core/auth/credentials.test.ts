@@ -1,7 +1,14 @@
 /** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
 
 import { expect, test } from 'vitest'
-import { adminToken, fetchFrom, openLink, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import {
+  adminToken,
+  fetchFrom,
+  followLink,
+  guest,
+  stockedShop,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
 
 const password = 'correct horse'
 const pollOptions = { timeout: 30_000, interval: 20 }
@@ -80,7 +87,7 @@ test(
         session: () => isAccepted(n2, token),
         'other session': () => isAccepted(n2, other),
         'other stream': await openStream(n2, other),
-        'reset link': async () => (await openLink(n2, `/new-password?token=${reset}`)).status === 200,
+        'reset link': async () => (await followLink(n2, `/new-password?token=${reset}`)).status === 200,
         stranger: () => isAccepted(n2, unrelated.token),
       }
       const ended = async (): Promise<string[]> => {

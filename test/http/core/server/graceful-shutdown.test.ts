@@ -31,8 +31,9 @@ async function setUp(handler: (response: ServerResponse) => void): Promise<Setup
     performance.now(),
   )
   const closing = new GracefulShutdown()
-  const server = createServer({ ServerResponse: createResponseClass(closing) }, (_request, response) =>
-    handler(response),
+  const server = createServer(
+    { ServerResponse: createResponseClass(closing, (_, headers = {}) => headers) },
+    (_request, response) => handler(response),
   )
   server.on('connection', (socket) => connections.add(socket))
   server.on('connection', (socket) => closing.track(socket))

@@ -111,6 +111,16 @@ describe('access at --https', needs(program('openssl')), () => {
     )
   })
 
+  test('with --admin-url, the storefront’s host accepts no admin cookie', async () => {
+    const { send } = await start({ adminUrl: 'https://admin.shop.test' })
+    const atAdmin = { host: 'admin.shop.test' }
+    const { headers } = await send('/admin/login', { ...form, ...atAdmin }, `token=${adminToken}`)
+    const [cookie = ''] = String(headers['set-cookie']).split(';')
+    expect((await send('/api/cluster', { cookie, ...atAdmin })).status).toBe(200)
+    expect((await send('/api/cluster', { cookie })).status).toBe(401)
+    expect((await send('/api/cluster', asAdmin)).status).toBe(200)
+  })
+
   test.each(['the admin token', 'a person'])('the cluster’s event stream ends with %s', async (kind) => {
     const { app, open } = await start()
     const person = await hire(app, 'Pat', 'packer')

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, openLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
 
@@ -117,7 +117,7 @@ describe('an account', () => {
     (await fetchFrom(app, '/api/account/verifications/finish', { token, json: { token: link } })).status
 
   test('returns to its link after the login', async () => {
-    const { text } = await openLink(await mailingShop(), '/verify-email?token=abc')
+    const { text } = await followLink(await mailingShop(), '/verify-email?token=abc')
     expect(text).toContain(`/login?next=${encodeURIComponent('/verify-email?link=')}`)
   })
 

@@ -9,7 +9,7 @@ test.each([false, true])('pages promise an e-mail only if the shop sends them: %
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
   const json = { hash: '*', contact }
   const placed = await fetchFrom(app, '/api/orders', { token, json, headers: { 'idempotency-key': 'key' } })
-  const headers = { cookie: `souk_session=${token}` }
+  const headers = { authorization: `Bearer ${token}` }
   const form = { body: 'email=ada@example.org', type: 'application/x-www-form-urlencoded' }
 
   const pages = [

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { orderLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { buyLamps, buyerContact, configure } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, openLink, signer, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'
 import { readMails } from '../mail/mailbox.ts'
 
@@ -52,7 +52,7 @@ test('a shopper who returns in another browser sees the payment arrive, but not 
 test('the order’s own shopper keeps their actions, whatever the token', async () => {
   const { app, id, token, links } = await placeOrder()
   for (const path of [links.url({ id }), `/orders/${id}?token=expired`])
-    expect((await openLink(app, path, { token })).text).toContain(`action="/orders/${id}/cancel"`)
+    expect((await followLink(app, path, { token })).text).toContain(`action="/orders/${id}/cancel"`)
 })
 
 test('a token that is forged, expired or for another order offers the lookup', async () => {

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {
   asAdmin,
-  fetchFrom, openLink,
+  fetchFrom,
+  followLink,
   guest,
   stockedShop,
   type ShopOptions,
@@ -31,7 +32,7 @@ async function start(options: ShopOptions = {}, contact?: object) {
   const admin = (path: string, request: TestRequest = {}) =>
     path.startsWith('/api/') ? fetchFrom(app, path, { headers: asAdmin, ...request }) : clerk.get(path)
   const read = async () => (await admin(`/api/admin/orders/${id}`)).json
-  const openPaymentPage = (request?: TestRequest) => fetchFrom(app, String(json['paymentUrl']), request)
+  const openPaymentPage = (request?: TestRequest) => followLink(app, String(json['paymentUrl']), request)
   const deliver = (secret?: string) => {
     const { body, signature } = signEvent(stripe.account.events.at(-1)!, secret)
     const sent = { headers: { 'stripe-signature': signature }, type: 'application/json', body }
@@ -53,7 +54,7 @@ test('a shopper who returns in another browser sees the payment, without a webho
   expect(headers.get('refresh')).toBe(`0; url=${session.url}`)
   account.pay(session.id)
   await expect
-    .poll(async () => (await openLink(app, session.success_url!)).text)
+    .poll(async () => (await followLink(app, session.success_url!)).text)
     .toContain('received your payment')
 })
 
@@ -76,7 +77,7 @@ test('an order whose payment is processing does not ask for another', async () =
   const { account, app, read, pay } = await start()
   await pay('debit')
   expect(await read()).toMatchObject({ status: 'placed', isPaymentProcessing: true })
-  const { text } = await fetchFrom(app, account.sessions[0]!.cancel_url!)
+  const { text } = await followLink(app, account.sessions[0]!.cancel_url!)
   expect(text).toContain('Your payment is being processed')
   expect(text).not.toContain('Pay now')
 })

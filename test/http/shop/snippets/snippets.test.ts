@@ -6,7 +6,7 @@ import { remoteImageHeaders, securityHeaders } from '../../../../http/core/route
 import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { writeSnippets } from '../../../../http/shop/snippets/actions.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, openLink, signer, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { putSnippets } from '../../../fixtures/snippets.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '../../admin-client.ts'
 
@@ -57,7 +57,7 @@ test('a purchase is the return from paying, in the session that has ordered', as
   const { paidUrl, unpaidUrl } = links.returnUrls({ id: id as OrderId })
   const mailed = links.url({ id: id as OrderId })
   const readData = async (path: string, session = {}) =>
-    /id="snippet-data">([^<]*)/.exec((await openLink(app, path, session)).text)?.[1]
+    /id="snippet-data">([^<]*)/.exec((await followLink(app, path, session)).text)?.[1]
   const data = await readData(paidUrl, { token })
   expect(JSON.parse(data!)).toMatchObject({ order: { number: 'S-000001', total: 259.98 } })
   expect(data).not.toMatch(new RegExp(`${id}|token|Ada|Bazaar`))
@@ -132,7 +132,7 @@ test.each([
   ['<p>{{ order.total }}</p>', /no value in this position: {{ order.total }}/],
   ['gtag("js")', /put it in a script element/],
 ])('saving %s says what won’t work', async (html, message) => {
-  const { app } = await stockedShop()
+  const { app } = await stockedShop({ http: { hasAdminPort: true } })
   const { json } = await putSnippets(app, [{ html }])
   expect(json['warnings']).toEqual([{ name: '0', message: expect.stringMatching(message) }])
 })

@@ -4,7 +4,7 @@ import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { configure } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { ada } from '../../../fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
@@ -97,7 +97,7 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   expect(refund).toContain('$44.00')
   expect(refund).not.toContain('$88.00')
   const { pathname, search } = new URL(/http\S+\?token=\S+/.exec(refund)![0])
-  const page = (await fetchFrom(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
+  const page = (await followLink(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
   expect(page).toMatch(/order S-000002\..* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
 })
 

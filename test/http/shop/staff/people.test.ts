@@ -13,7 +13,8 @@ import {
   adminToken,
   asAdmin,
   createTestNode,
-  fetchFrom, openLink,
+  fetchFrom,
+  followLink,
   startShop,
   type TestNode,
 } from '../../../fixtures/shop.ts'
@@ -24,7 +25,7 @@ const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>
   fetchFrom(app, `${staffPath}${path}`, { method, headers: asAdmin, json })
 const openLink = async (app: TestNode, token: string) =>
-  (await openLink(app, `/admin/new-password?token=${token}`)).status
+  (await followLink(app, `/admin/new-password?token=${token}`)).status
 const skip = (app: TestNode, ms: number) => {
   const { clusterTime } = app.node
   for (const clock of ['nowMs', 'calendarMs'] as const)

@@ -5,9 +5,15 @@ import { findOtherNames } from '../../cli/host/init.ts'
 import { parseFlags } from '../../node/process/flags.ts'
 
 const needed = [
-  ...['--name=n1', '--data=/tmp/x', '--secret-file=s', '--admin-token-file=a'],
-  ...['--http=127.0.0.1:8081', '--p2p=127.0.0.1:9081'],
-  ...['--https=[::]:443', '--http-redirect=[::]:80', '--public-url=https://www.shop.example'],
+  '--name=n1',
+  '--data=/tmp/x',
+  '--secret-file=s',
+  '--admin-token-file=a',
+  '--http=127.0.0.1:8081',
+  '--p2p=127.0.0.1:9081',
+  '--https=[::]:443',
+  '--http-redirect=[::]:80',
+  '--public-url=https://www.shop.example',
 ]
 
 function find(adminAddresses: string[], ...flags: string[]) {

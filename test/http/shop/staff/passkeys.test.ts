@@ -49,7 +49,7 @@ test('a user-verified passkey alone logs in at the shop origin, any node, once p
   expect(await use(app)).toBe(401)
 })
 
-test('at a new host, the admin takes an earlier passkey, unless the storefront has asked for it', async () => {
+test('the admin’s new host takes an earlier passkey, unless the storefront has asked', async () => {
   const { app: before } = await startShop({ http })
   const { passkey } = await hireWithPasskey(before, 'Ada', 'owner')
   const adminUrl = 'https://admin.shop.test'

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
+import { forgetLinks } from '../../../core/routes/link-tokens.ts'
 import {
   loadProfile,
   seeOther,
@@ -161,7 +162,8 @@ function accountForm(path: string, cost: Cost, run: AccountAction): Page {
 function loggedOutResponse({ shop, context }: Visit): Response {
   const session = shop.auth.createSessionCookie(context, null)
   const name = shop.auth.createNameCookie(context, null, null)
-  return seeOther(shop, '/', session, name, itemCountCookie(shop, context, { items: [] }))
+  const itemCount = itemCountCookie(shop, context, { items: [] })
+  return seeOther(shop, '/', session, name, itemCount, ...forgetLinks({ shop, context }))
 }
 
 /** All storefront pages for accounts, including password reset. */

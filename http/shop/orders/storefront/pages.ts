@@ -15,6 +15,7 @@ import { isGuest, parseOrderId } from '../../../../node/util/ids.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
+import { readLink } from '../../../core/routes/link-tokens.ts'
 import { readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
@@ -315,12 +316,13 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const own = await openOwnOrder(visit)
   if (own !== null) return await orderPage(visit, own)
-  const otherUrl = getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url)
+  const link = readLink(visit)
+  const otherUrl =
+    getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
   if (otherUrl !== null) return seeOther(shop, otherUrl)
   const linked = await openLinkedOrder(visit)
   if (linked !== null) return await orderPage(visit, linked)
-  if (context.req.query('token') !== undefined)
-    return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
+  if (link !== null) return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
   if (shopper === null) return anonymousView(visit)
   throw new SoukError('not-found', 'there is no such order')
 }
@@ -331,7 +333,7 @@ export const orderPages = [
   visitors.get('/orders', { cost: costs.orderList }, async (visit) =>
     visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
   ),
-  visitors.get('/orders/:id', { cost: costs.remote }, showOrder),
+  visitors.get('/orders/:id', { cost: costs.remote, hasLinkToken: true }, showOrder),
   visitors.post('/orders/:id/cancel', { cost: costs.accountChange }, async (visit) => {
     const { shop, context } = visit
     const shopper = shop.auth.requireShopper(context)

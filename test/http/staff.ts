@@ -25,6 +25,24 @@ export async function hire(app: TestNode, name: string, role: string) {
   return { id, client }
 }
 
+/** Creates or changes an API key. Returns the headers for a new one. */
+export async function createKey(app: TestNode, name: string, role = 'operator', by: object = asAdmin) {
+  const { json } = await fetchFrom(app, `/api/admin/keys/${name}`, {
+    method: 'PUT',
+    headers: { ...by },
+    json: { role },
+  })
+  return { authorization: `Bearer ${String(json['key'])}` }
+}
+
+/** Advances a node's cluster time and its calendar. */
+export function skip({ node: { clusterTime } }: TestNode, ms: number): void {
+  for (const clock of ['nowMs', 'calendarMs'] as const) {
+    const read = clusterTime[clock].bind(clusterTime)
+    clusterTime[clock] = () => read() + ms
+  }
+}
+
 /** Submits the login form in a new browser. */
 export async function logIn(app: TestNode, name: string, given = password) {
   const client = new AdminClient(app)

@@ -10,6 +10,7 @@ import { throttledLogIntervalMs } from '../limits.ts'
 import { getIncoming } from '../routes/input.ts'
 import type { ClientIpResolver } from '../server/client-ip.ts'
 import { WindowCounter } from '../server/rate-limits/window-counter.ts'
+import { AccessLog } from './access-log.ts'
 import { parseStaffName, toTokenStaff, roles, type Role, type Staff } from './roles.ts'
 import { requireCurrent, StaffSessions, toKeyStaff } from './staff-sessions.ts'
 import type { StaffTokens } from './staff-tokens.ts'
@@ -107,6 +108,7 @@ type Dependencies = {
 /** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
 export class Authenticator {
   readonly staffSessions: StaffSessions
+  readonly accessLog: AccessLog
   readonly #deps: Dependencies
   #adminHash: Buffer
   readonly #publicHost: string | null
@@ -115,6 +117,7 @@ export class Authenticator {
 
   constructor(deps: Dependencies, adminToken: string) {
     this.#deps = deps
+    this.accessLog = new AccessLog(deps)
     this.#adminHash = sha256(adminToken)
     this.staffSessions = new StaffSessions(deps, () => this.#adminHash.toString('hex'))
     this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
@@ -147,6 +150,7 @@ export class Authenticator {
     if (this.#guesses.count(guess) === 0) this.#guesses.increment(address)
     this.#guesses.increment(guess)
     this.#log.log('warn', { address }, 'received invalid API keys or admin tokens')
+    this.accessLog.failed(context, null, 'token')
     return null
   }
 
@@ -261,11 +265,17 @@ export class Authenticator {
    */
   requireStaff(context: Context, allowed: readonly Role[]): Staff {
     const credentials = this.authenticate(context)
-    if (credentials.kind === 'staff') return requireRole(credentials.staff, allowed)
+    if (credentials.kind === 'staff') return this.authorize(context, credentials.staff, allowed)
     if (credentials.kind === 'session') throw new SoukError('forbidden', 'this requires staff credentials')
     if (credentials.kind === 'none')
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
     throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
+  }
+
+  /** Like the function `requireRole`, and records a refusal. */
+  authorize(context: Context, staff: Staff, allowed: readonly Role[]): Staff {
+    if (!allowed.includes(staff.role)) this.accessLog.refused(context, staff)
+    return requireRole(staff, allowed)
   }
 
   /**

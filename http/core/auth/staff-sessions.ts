@@ -1,15 +1,32 @@
 import { randomUUID } from 'node:crypto'
+import type { Context } from 'hono'
 import { z } from 'zod'
 import type { NodeApi, ApiKey, ApiKeys, People, Person } from '../../../node/api.ts'
-import { dayMs } from '../../../node/util/durations.ts'
+import { dayMs, hourMs, minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { toTokenStaff, type Staff } from './roles.ts'
+import type { ClientIpResolver } from '../server/client-ip.ts'
+import { toTokenStaff, type Role, type Staff } from './roles.ts'
 import type { StaffTokens } from './staff-tokens.ts'
 import type { TokenSigner } from './tokens.ts'
 
 /** How long a login to the admin lasts, in cluster time. */
 export const staffSessionLifetimeMs = 7 * dayMs
+
+/** For how long after a login, or its confirmation, a session may use the routes with `isSensitive`. */
+export const freshLoginMs = 15 * minuteMs
+/** How long a session lasts without a request. A packer's outlasts the night between two shifts. */
+export const idleTimeoutsMs: { readonly [role in Role]: number } = {
+  owner: 2 * hourMs,
+  operator: 2 * hourMs,
+  manager: 8 * hourMs,
+  catalog: 8 * hourMs,
+  accountant: 8 * hourMs,
+  orders: 8 * hourMs,
+  reader: 8 * hourMs,
+  packer: dayMs,
+}
+const browserLengthMax = 200
 
 const subjectSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('person'), id: z.string(), version: z.int() }),
@@ -17,18 +34,36 @@ const subjectSchema = z.discriminatedUnion('kind', [
   // The proof is a signature of the admin token, so the cookie does not help to guess it.
   z.object({ kind: z.literal('admin-token'), name: z.string(), proof: z.array(z.string()).readonly() }),
 ])
-const claimsSchema = z.object({ id: z.string(), loggedInAtMs: z.number(), subject: subjectSchema })
+const claimsSchema = z.object({
+  id: z.string(),
+  loggedInAtMs: z.number(),
+  issuedAtMs: z.number(),
+  /** That of the role at the login, so that a demotion revives no session. */
+  idleTimeoutMs: z.number(),
+  cluster: z.string(),
+  subject: subjectSchema,
+})
+const confirmationSchema = z.object({ id: z.string(), atMs: z.number() })
 type Claims = z.infer<typeof claimsSchema>
 
 /** A valid login to the admin. `person` is null for an API key and the admin token. */
 export type StaffSession = {
+  readonly id: string
   readonly staff: Staff
   readonly person: Person | null
   /** In cluster time. */
   readonly loggedInAtMs: number
 }
 
+/** A session with its last recorded use, which is up to five minutes older than its last request. */
+export type ListedSession = StaffSession & {
+  readonly usedAtMs: number
+  readonly address: string
+  readonly browser: string
+}
+
 type Dependencies = {
+  readonly clientIps: ClientIpResolver
   readonly node: NodeApi
   readonly signer: TokenSigner
   readonly staffTokens: StaffTokens
@@ -66,59 +101,134 @@ export class StaffSessions {
    * Returns the token of a person's session. Pass `loggedInAtMs` to continue a login at the person's new
    * version.
    */
-  issueForPerson({ id, version }: Person, loggedInAtMs?: number): string {
-    return this.#issue({ kind: 'person', id, version }, loggedInAtMs)
+  issueForPerson({ id, version, role }: Person, loggedInAtMs?: number): string {
+    return this.#issue({ kind: 'person', id, version }, role, loggedInAtMs)
   }
 
   /** Returns the token of a session for somebody who has shown an API key or the admin token. */
-  issueForKey({ kind, id, name }: Staff): string {
-    if (kind !== 'admin-token') return this.#issue({ kind: 'key', id })
-    return this.#issue({ kind, name, proof: this.#deps.signer.sign('staff', this.#getAdminHash()) })
+  issueForKey({ kind, id, name, role }: Staff): string {
+    if (kind !== 'admin-token') return this.#issue({ kind: 'key', id }, role)
+    return this.#issue({ kind, name, proof: this.proveAdminToken() }, role)
+  }
+
+  /** Returns a value for a token that must end when the admin token is replaced. */
+  proveAdminToken(): readonly string[] {
+    return this.#deps.signer.sign('staff', this.#getAdminHash())
+  }
+
+  /** Returns whether `proveAdminToken` returned `proof` for the current admin token. */
+  isAdminTokenProof(proof: readonly string[]): boolean {
+    return this.#deps.signer.verify('staff', this.#getAdminHash(), proof)
   }
 
   /**
-   * Returns the session, or null if it has ended.
+   * Returns the session, or null if it has ended. This does not count as a use.
    * @throws `behind`, but never for the admin token
    */
   find(token: string): StaffSession | null {
-    const { node, signer, people, apiKeys } = this.#deps
     const claims = this.#read(token)
     if (claims === null) return null
-    const { subject, loggedInAtMs } = claims
-    if (subject.kind === 'admin-token') {
-      const isValid = signer.verify('staff', this.#getAdminHash(), subject.proof)
-      return isValid ? { staff: toTokenStaff(subject.name), person: null, loggedInAtMs } : null
+    if (claims.subject.kind !== 'admin-token') requireCurrent(this.#deps.node)
+    return this.#resolve(claims)
+  }
+
+  /** Like `find`, and keeps the session from becoming idle. */
+  use(context: Context, token: string): StaffSession | null {
+    const { node, apiKeys, clientIps } = this.#deps
+    const session = this.find(token)
+    if (session === null) return null
+    const key = apiKeys.list().find(({ id }) => id === session.staff.id)
+    if (key !== undefined) apiKeys.recordUse(key)
+    node.sessionUses.record({
+      id: session.id,
+      claims: JSON.stringify(this.#read(token)),
+      usedAtMs: node.clusterTime.nowMs(),
+      address: clientIps.of(context),
+      browser: (context.req.header('user-agent') ?? '').replace(/[^ -~]/g, '').slice(0, browserLengthMax),
+    })
+    return session
+  }
+
+  /** Returns the sessions that have opened a page and not ended, the last used first. */
+  list(): ListedSession[] {
+    const listed = this.#deps.node.sessionUses.list().flatMap(({ claims: json, ...use }) => {
+      const { data: claims } = claimsSchema.safeParse(JSON.parse(json))
+      const session = claims !== undefined && this.#isOpen(claims) ? this.#resolve(claims) : null
+      return session === null ? [] : [{ ...use, ...session }]
+    })
+    return listed.toSorted((one, other) => other.usedAtMs - one.usedAtMs)
+  }
+
+  /** Returns a token that says that the session's holder has just shown their credentials again. */
+  issueConfirmation({ id }: StaffSession): string {
+    return this.#deps.staffTokens.sign('confirmation', { id, atMs: this.#deps.node.clusterTime.nowMs() })
+  }
+
+  /** Returns whether the login, or the `confirmation` of this session, is younger than `freshLoginMs`. */
+  isFresh({ id, loggedInAtMs }: StaffSession, confirmation: string): boolean {
+    const { staffTokens, node } = this.#deps
+    const confirmed = staffTokens.verify('confirmation', confirmationSchema, confirmation)
+    return node.clusterTime.nowMs() - (confirmed?.id === id ? confirmed.atMs : loggedInAtMs) < freshLoginMs
+  }
+
+  /** Ends the session with this token, like `revoke`. */
+  async end(token: string): Promise<void> {
+    const claims = this.#read(token)
+    if (claims !== null) await this.revoke(claims)
+  }
+
+  /** Ends a session on every node. Like a shopper's logout, it needs no primary. */
+  async revoke({ id, loggedInAtMs }: Pick<StaffSession, 'id' | 'loggedInAtMs'>): Promise<void> {
+    await this.#deps.node.users.revoke(id, loggedInAtMs + staffSessionLifetimeMs)
+  }
+
+  #issue(subject: Claims['subject'], role: Role, loggedInAtMs?: number): string {
+    const { staffTokens, node } = this.#deps
+    const issuedAtMs = node.clusterTime.nowMs()
+    const times = {
+      loggedInAtMs: loggedInAtMs ?? issuedAtMs,
+      issuedAtMs,
+      idleTimeoutMs: idleTimeoutsMs[role],
     }
-    requireCurrent(node)
+    return staffTokens.sign('session', { id: randomUUID(), cluster: node.users.cluster(), ...times, subject })
+  }
+
+  #read(token: string): Claims | null {
+    const claims = this.#deps.staffTokens.verify('session', claimsSchema, token)
+    return claims !== null && this.#isOpen(claims) ? claims : null
+  }
+
+  #isOpen({ id, cluster, loggedInAtMs }: Claims): boolean {
+    const { users, clusterTime } = this.#deps.node
+    if (cluster !== users.cluster() || loggedInAtMs + staffSessionLifetimeMs <= clusterTime.nowMs())
+      return false
+    // No shopper has this user id, so only the revocation of the session's own id counts.
+    return !users.isRevoked({ id, user: 'staff' as UserId, since: 0 })
+  }
+
+  #resolve({ id, subject, loggedInAtMs, issuedAtMs, idleTimeoutMs }: Claims): StaffSession | null {
+    const { sessionUses, clusterTime } = this.#deps.node
+    const holder = this.#findHolder(subject)
+    if (holder === null) return null
+    const idleMs = clusterTime.nowMs() - Math.max(issuedAtMs, sessionUses.lastUsedAtMs(id))
+    const isIdle = idleMs >= Math.min(idleTimeoutMs, idleTimeoutsMs[holder.staff.role])
+    return isIdle ? null : { id, ...holder, loggedInAtMs }
+  }
+
+  #findHolder(subject: Claims['subject']): Pick<StaffSession, 'staff' | 'person'> | null {
+    const { people, apiKeys } = this.#deps
+    if (subject.kind === 'admin-token')
+      return this.isAdminTokenProof(subject.proof)
+        ? { staff: toTokenStaff(subject.name), person: null }
+        : null
     if (subject.kind === 'key') {
       const key = apiKeys.list().find(({ id }) => id === subject.id)
-      if (key === undefined || apiKeys.isExpired(key)) return null
-      apiKeys.recordUse(key)
-      return { staff: toKeyStaff(key), person: null, loggedInAtMs }
+      if (key === undefined || apiKeys.isExpired(key) || people.requiresPasskeys()) return null
+      return { staff: toKeyStaff(key), person: null }
     }
     const person = people.find(subject.id)
     if (person?.version !== subject.version) return null
     const { id, name, role } = person
-    return { staff: { kind: 'person', id, name, role, ends: null }, person, loggedInAtMs }
-  }
-
-  /** Ends a session on every node. Like a shopper's logout, it needs no primary. */
-  async end(token: string): Promise<void> {
-    const claims = this.#read(token)
-    if (claims !== null)
-      await this.#deps.node.users.revoke(claims.id, claims.loggedInAtMs + staffSessionLifetimeMs)
-  }
-
-  #issue(subject: Claims['subject'], loggedInAtMs = this.#deps.node.clusterTime.nowMs()): string {
-    return this.#deps.staffTokens.sign('session', { id: randomUUID(), loggedInAtMs, subject })
-  }
-
-  #read(token: string): Claims | null {
-    const { staffTokens, node } = this.#deps
-    const claims = staffTokens.verify('session', claimsSchema, token)
-    if (claims === null || claims.loggedInAtMs + staffSessionLifetimeMs <= node.clusterTime.nowMs())
-      return null
-    // No shopper has this user id, so only the revocation of the session's own id counts.
-    return node.users.isRevoked({ id: claims.id, user: 'staff' as UserId, since: 0 }) ? null : claims
+    return { staff: { kind: 'person', id, name, role, ends: null }, person }
   }
 }

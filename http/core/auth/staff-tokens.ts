@@ -3,7 +3,7 @@ import type { NodeApi, People } from '../../../node/api.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** What a token is for. One never counts as another. */
-type Purpose = 'session' | 'link' | 'second-factor' | 'challenge'
+type Purpose = 'session' | 'confirmation' | 'link' | 'second-factor' | 'challenge'
 
 const envelopeSchema = z.object({
   for: z.string(),

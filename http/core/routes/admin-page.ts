@@ -6,6 +6,7 @@ import { html } from 'hono/html'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../auth/auth.ts'
 import { hasPermission, type Staff, type Permission } from '../auth/roles.ts'
+import type { StaffSession } from '../auth/staff-sessions.ts'
 import type { AppContext } from '../context.ts'
 import { toQueryString } from '../ui/format.ts'
 import { t } from '../ui/i18n/admin.ts'
@@ -16,6 +17,7 @@ import { inAdminLanguage } from './admin-language.ts'
 import { runAudited } from './audited.ts'
 import { reportError } from './error-responses.ts'
 import type { RouteFacts } from './facts.ts'
+import { findConfirmationCookie, withFreshLogin } from './fresh-login.ts'
 import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult, asPage } from './page.ts'
 import { waitForVersion } from './versions.ts'
 
@@ -43,7 +45,7 @@ export function adminPage(permission: Permission) {
     shop.auth.requireSameOrigin(context)
     const token = getCookie(context, adminCookie) ?? ''
     await shop.staffTokens.catchUp(token)
-    const session = shop.auth.staffSessions.find(token)
+    const session = shop.auth.staffSessions.use(context, token)
     if (session === null) return redirectToLogin(shop, context, token !== '')
     const { staff, person } = session
     if (permission !== 'profile' && person !== null && shop.people.mustEnroll(person))
@@ -55,12 +57,14 @@ export function adminPage(permission: Permission) {
     // version.
     const seen = Number(getCookie(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
-    const result = await runAuthorized({ shop, context, staff }, permission, handler)
+    const result = await runAuthorized({ shop, context, staff }, session, permission, handler)
     const href = context.req.method === 'GET' ? path + new URL(context.req.url).search : undefined
     const response =
       result instanceof Response
         ? result
         : await render(shop, result, adminLayout(shop, { staff, permission, path, href, q: result.q ?? '' }))
+    const confirmation = findConfirmationCookie(context)
+    if (confirmation !== undefined) response.headers.append('Set-Cookie', confirmation)
     const version = String(shop.node.catalog.version())
     response.headers.append(
       'Set-Cookie',
@@ -108,13 +112,17 @@ function forbiddenView(): View {
  */
 async function runAuthorized(
   visit: AdminVisit,
+  session: StaffSession,
   permission: Permission,
   handler: (visit: AdminVisit) => PageResult,
 ): Promise<View | Response> {
   const { shop, context, staff } = visit
-  if (!hasPermission(staff, permission)) return forbiddenView()
+  if (!hasPermission(staff, permission)) {
+    shop.auth.accessLog.refused(context, staff)
+    return forbiddenView()
+  }
   try {
-    return await runAudited(visit, () => handler(visit))
+    return await withFreshLogin({ shop, context, session }, () => runAudited(visit, () => handler(visit)))
   } catch (error) {
     if (!wantsPage(context)) throw error
     return staffProblemView(reportError(shop, context, error))

@@ -2,6 +2,7 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import { actingAs } from '../auth/actor.ts'
 import type { Staff } from '../auth/roles.ts'
 import type { AppRequest } from '../context.ts'
+import { reportingChanges } from './sensitive.ts'
 
 /**
  * Matches the downloads with personal data: exports, a month's documents, a carrier's addresses, and a
@@ -28,12 +29,19 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
 }
 
 /**
- * Runs the handler of a staff route, so that the audit log has who made its changes, or took its download.
+ * Runs the handler of a staff route, so that the audit log has who made its changes, took its download, or
+ * was refused.
  */
 export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }, run: () => Result) {
-  const { staff } = visit
+  const { shop, context, staff } = visit
   return actingAs({ kind: staff.kind, id: staff.id, name: staff.name }, async () => {
-    const result = await run()
+    const result = await reportingChanges(visit, run).catch((error: unknown) => {
+      if (isSoukError(error) && error.code === 'forbidden') shop.auth.accessLog.refused(context, staff)
+      throw error
+    })
+    // A form shows its refusal as a view.
+    if ((result as { status?: unknown } | null | undefined)?.status === 403)
+      shop.auth.accessLog.refused(context, staff)
     if (result instanceof Response && result.ok) await recordDownload(visit, staff)
     return result
   })

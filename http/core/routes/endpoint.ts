@@ -6,7 +6,6 @@ import type { ErrorCode } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { compiled } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { requireRole } from '../auth/auth.ts'
 import { rolesByPermission, type Permission, type Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
 import { runAudited } from './audited.ts'
@@ -266,7 +265,7 @@ export function shopperOrAdministrator(permission: Permission) {
   return createEndpointBuilder(shared, (shop, context): Caller => {
     const credentials = shop.auth.authenticate(context)
     if (credentials.kind !== 'staff') return { user: shop.auth.requireShopper(context).claims.user }
-    requireRole(credentials.staff, roles)
+    shop.auth.authorize(context, credentials.staff, roles)
     return { user: null }
   })
 }

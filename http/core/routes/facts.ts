@@ -22,6 +22,11 @@ export type RouteFacts = {
    * page that a crawler may ask for in many variations. Shared pages and endpoints have it.
    */
   readonly isDeferrable?: boolean
+  /**
+   * Whether a staff route gives lasting access, or redirects money or data. A page then needs a fresh login,
+   * all owners are told of the change, and an API key can't make it until a restored staff list is confirmed.
+   */
+  readonly isSensitive?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }

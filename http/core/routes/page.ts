@@ -245,15 +245,26 @@ export async function readMultipart(context: Context): Promise<FormData> {
   })
 }
 
+const forms = new WeakMap<Context, Record<string, string>>()
+
+/** Makes `readForm` return `fields` for this request. */
+export function replaceForm(context: Context, fields: Record<string, string>): void {
+  forms.set(context, fields)
+}
+
 /**
  * Reads a URL-encoded form. CR LF becomes LF, because browsers count it as one character for `maxlength`.
+ * It may be called again.
  *
  * @throws `unsupported-type`, `too-large` or `invalid-request`.
  */
 export async function readForm(context: Context): Promise<Record<string, string>> {
+  const known = forms.get(context)
+  if (known !== undefined) return { ...known }
   requireType(context, ['application/x-www-form-urlencoded'])
   const text = decodeText(await readBody(context), 'the form')
   const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
   if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form contains invalid characters')
-  return fields
+  forms.set(context, fields)
+  return { ...fields }
 }

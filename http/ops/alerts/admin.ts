@@ -117,7 +117,7 @@ function describeFailure({ mails, heartbeat, isRecorded }: AlertTest): Html | st
 
 /** The admin pages about alerts. */
 export const alertPages = [
-  ...editor.routes({ read: 'system', write: 'system' }),
+  ...editor.routes({ read: 'system', write: 'system', isSensitive: true }),
   adminPage('system').post(`${path}/test`, async (visit) => {
     const failure = describeFailure(await visit.shop.node.alerts.test())
     return failure === null

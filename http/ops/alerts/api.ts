@@ -53,7 +53,11 @@ export const alertRoutes = [
   }),
   ...settingEndpoints('/api/admin/alerts/settings', alertSetting, {
     get: { permission: 'system', summary: 'Get the addresses that get alerts besides the owners' },
-    put: { permission: 'system', summary: 'Set the addresses that get alerts besides the owners' },
+    put: {
+      permission: 'system',
+      isSensitive: true,
+      summary: 'Set the addresses that get alerts besides the owners',
+    },
     name: 'AlertSettings',
     fields: { addresses: z.array(emailField).max(extraAddressesMax) },
   }),

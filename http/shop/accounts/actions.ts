@@ -3,6 +3,7 @@ import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type UserId } from '../../../node/util/ids.ts'
+import { requireUncommon } from '../../core/auth/common-passwords.ts'
 import type { SessionClaims } from '../../core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { computeCommandId } from '../../core/routes/input.ts'
@@ -42,6 +43,7 @@ async function replacingGuest(
  */
 export async function register(request: AppRequest, account: z.output<typeof accountBody>, key?: string) {
   const { shop, context } = request
+  await requireUncommon(account.password, [shop.branding.brand.name, account.email])
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
   // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay
   // the registration to get a session.
@@ -73,6 +75,7 @@ export async function resetPassword(request: AppRequest, { token, password }: z.
   const { auth, passwordLinks, node } = request.shop
   const claims = passwordLinks.verify(token)
   if (claims === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
+  await requireUncommon(password, [request.shop.branding.brand.name])
   const credentials = auth.authenticate(request.context)
   const isLoggedIn = credentials.kind === 'session' && credentials.claims.user === claims.user
   const { user, since } = claims
@@ -105,6 +108,7 @@ export async function logOutEverywhere(shop: AppContext, claims: SessionClaims):
  */
 export async function changePassword(request: UserRequest, passwords: z.output<typeof passwordBody>) {
   const { shop, user } = request
+  await requireUncommon(passwords.password, [shop.branding.brand.name])
   const since = await limitingGuesses(request, () => shop.node.users.changePassword({ user, ...passwords }))
   return shop.tokens.issue(user, since)
 }

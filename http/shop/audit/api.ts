@@ -25,7 +25,12 @@ export const auditQuery = pageQuery.extend({
 const entryResponse = responseObject('AuditEntry', {
   at: timeField,
   actor: z.object({
-    kind: z.string().describe('`person`, `key`, `admin-token`, or `job` for an import or the end of a sale'),
+    kind: z
+      .string()
+      .describe(
+        '`person`, `key`, `admin-token`, `anonymous` for a failed login, ' +
+          'or `job` for an import or the end of a sale',
+      ),
     name: z.string(),
     id: z.string().optional(),
   }),

@@ -101,6 +101,7 @@ export const mailRoutes = [
     },
     put: {
       permission: 'system',
+      isSensitive: true,
       summary: 'Set the sender’s and the merchant’s email address, and the limits',
       problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
     },

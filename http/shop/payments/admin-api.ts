@@ -147,6 +147,7 @@ export const paymentMethodRoutes = singletonEndpoints('/api/admin/payment-method
   get: { permission: 'catalog:read', summary: 'Get the settings for bank transfer and payment on delivery' },
   put: {
     permission: 'system',
+    isSensitive: true,
     summary: 'Replace the settings for bank transfer and payment on delivery. An omitted method is disabled',
   },
   body: z.strictObject({

@@ -106,6 +106,7 @@ const formPages = editPages({
     ...toRecordPaths(path, 'key'),
     read: 'system',
     write: 'system',
+    isSensitive: true,
     limits: { bodySizeBytesMax: largeJsonSizeBytesMax },
   },
   noun: msg('snippet'),

@@ -19,7 +19,12 @@ export const snippetRoutes = revisedEndpoints(
   },
   {
     get: { permission: 'system', summary: 'Get the snippets' },
-    put: { permission: 'system', summary: 'Replace the snippets', bodySizeBytesMax: largeJsonSizeBytesMax },
+    put: {
+      permission: 'system',
+      isSensitive: true,
+      summary: 'Replace the snippets',
+      bodySizeBytesMax: largeJsonSizeBytesMax,
+    },
     name: 'Snippets',
     fields: { ...snippetsSchema.shape, warnings: warningsField },
     fromJson: ({ snippets }) => ({ snippets }),

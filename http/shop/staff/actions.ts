@@ -1,8 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
+import type { Person } from '../../../node/shop/staff/person.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
+import { requireUncommon } from '../../core/auth/common-passwords.ts'
 import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 
 /**
@@ -43,4 +46,38 @@ export async function putKey(
   const deriveSecrets = (id: string): string[] =>
     shop.signer.sign('key', JSON.stringify([id, requestKey])).map((signature) => `souk_${signature}`)
   return await shop.apiKeys.put(fields, staff, { deriveSecrets, isNew })
+}
+
+/**
+ * Returns the hash of a person's new password.
+ * @throws `invalid-request` if it is easy to guess
+ */
+export async function hashNewPassword(
+  { node, branding }: AppContext,
+  password: string,
+  { name, email }: Pick<Person, 'name' | 'email'>,
+): Promise<string> {
+  await requireUncommon(password, [branding.brand.name, name, email])
+  return await node.hasher.hash(password, 'owner')
+}
+
+/**
+ * Returns the person with this address and password. A wrong one is limited, and recorded in the audit log.
+ * @throws `unauthorized` with `message`, `too-many-requests`
+ */
+export async function verifyPassword(
+  { shop, context }: AppRequest,
+  { email, password }: { readonly email: string; readonly password: string },
+  message: string,
+): Promise<Person> {
+  const { node, people, attempts, clientIps, auth } = shop
+  // The prefix keeps a shopper's account with the same address from resetting the count.
+  return await attempts.withPassword(`staff ${email}`, clientIps.of(context), 'unauthorized', async () => {
+    const person = people.findByEmail(email)
+    // Hash even for an unknown address, so that timing does not reveal staff.
+    const isRight = await node.hasher.verify(password, person?.passwordHash ?? null)
+    if (person !== null && isRight) return person
+    auth.accessLog.failed(context, person, 'password')
+    throw new SoukError('unauthorized', message)
+  })
 }

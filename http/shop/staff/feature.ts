@@ -1,27 +1,45 @@
 import { defineFeature } from '../../core/feature.ts'
+import { sensitiveChanges } from '../../core/routes/sensitive.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { auditFeature } from '../audit/feature.ts'
 import { dashboardFeature } from '../dashboard/feature.ts'
 import { dashboardNotices } from '../dashboard/slots.ts'
+import { confirmationFill } from './confirmation.ts'
 import { keyRoutes } from './key-api.ts'
 import { keyPages } from './key-pages.ts'
 import { loginPages } from './login.ts'
 import { staffNotices } from './notices.ts'
+import { reportChange } from './owner-mails.ts'
 import { passkeyScript } from './passkeys.ts'
 import { passwordPages } from './password-pages.ts'
 import { peopleRoutes } from './people-api.ts'
 import { peoplePages } from './people-pages.ts'
 import { profilePages } from './profile.ts'
+import { sessionPages } from './sessions.ts'
 
 /** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
-  needs: [dashboardFeature],
-  routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages],
+  needs: [dashboardFeature, auditFeature],
+  routes: [
+    peopleRoutes,
+    keyRoutes,
+    peoplePages,
+    profilePages,
+    sessionPages,
+    keyPages,
+    loginPages,
+    passwordPages,
+  ],
   menu: [
     { section: 'team', position: 25, href: '/admin/staff', label: msg('Staff') },
     { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },
     { section: 'team', position: 70, href: '/admin/profile', label: msg('Profile') },
   ],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url)), passkeyScript],
-  fills: [dashboardNotices.fill({ position: 10, permission: 'system', render: staffNotices })],
+  fills: [
+    dashboardNotices.fill({ position: 10, permission: 'system', render: staffNotices }),
+    confirmationFill,
+    sensitiveChanges.fill({ report: reportChange }),
+  ],
 })

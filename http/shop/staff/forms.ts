@@ -81,8 +81,8 @@ export function actionForm<Of extends Inputs, Request extends AppRequest = AppRe
 }
 
 /** Returns the input for a password that exists. */
-export function currentPassword(input: InputTypes): Input<string> {
-  return input.text(t('Password'), { ...secret, autocomplete: 'current-password' })
+export function currentPassword(input: InputTypes, label = t('Password')): Input<string> {
+  return input.text(label, { ...secret, autocomplete: 'current-password' })
 }
 
 /** Returns the input for choosing a password. */

@@ -86,6 +86,7 @@ export const keyRoutes = [
     }),
   }),
   administrator('system').put('/api/admin/keys/{name}', {
+    isSensitive: true,
     summary: 'Create an API key, or update the role and expiry of an existing one',
     headers: keyHeader,
     body: keyBody,
@@ -104,7 +105,10 @@ export const keyRoutes = [
     },
   }),
   administrator('system').delete('/api/admin/keys/{name}', {
-    summary: 'Revoke an API key: at once on this node, and within a second on all connected nodes',
+    isSensitive: true,
+    summary:
+      'Revoke an API key, and the keys and invitations that it made: ' +
+      'at once on this node, and within a second on all connected nodes',
     responses: { 204: 'Revoked, or did not exist' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)),

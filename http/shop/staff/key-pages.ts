@@ -5,6 +5,7 @@ import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
+import { seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable } from '../../core/ui/admin-lists.ts'
@@ -14,6 +15,7 @@ import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
+import { dependentsNotice } from './dependents.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
 
 const path = '/admin/keys'
@@ -102,13 +104,19 @@ function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): H
     [t('Revoke key'), t('Yes, revoke key')],
     t('The key stops working within a second. {name} will need a new one.', { name }),
   )
+  const adoptButton = confirmButton(
+    `${keyHref(key)}/adopt`,
+    [t('Take over key'), t('Yes, take over key')],
+    t('The key then counts as created by you. Whoever knows its secret can still use it.'),
+  )
   return html`${breadcrumb(path, t('API keys'))}
     <header class="page-head">
       <h1>${name} ${creatorHtml(shop, key)}</h1>
       ${revokeButton}
     </header>
-    ${message}
-    <section class="box">${form}</section>`
+    ${message} ${dependentsNotice(shop, { kind: 'key', id: key.id })}
+    <section class="box">${form}</section>
+    ${key.byPerson === undefined && key.grantedBy === undefined ? '' : adoptButton}`
 }
 
 const editor = new Editor({
@@ -162,6 +170,12 @@ const editor = new Editor({
 
 /** The admin pages on which owners create, edit and revoke API keys. */
 export const keyPages = [
-  ...editor.routes({ read: 'system', write: 'system' }),
-  adminPage('system').post(`${path}/:name/revoke`, editor.remove),
+  ...editor.routes({ read: 'system', write: 'system', isSensitive: true }),
+  adminPage('system').post(`${path}/:name/revoke`, { isSensitive: true }, editor.remove),
+  adminPage('system').post(`${path}/:name/adopt`, { isSensitive: true }, (visit) =>
+    editor.act(visit, async () => {
+      await visit.shop.apiKeys.adopt(visit.context.req.param('name') ?? '', visit.staff)
+      return seeOther(visit.shop, path)
+    }),
+  ),
 ]

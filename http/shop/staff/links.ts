@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import type { Person } from '../../../node/shop/staff/person.ts'
 import { hourMs } from '../../../node/util/durations.ts'
+import { defaultAdminName } from '../../core/auth/roles.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -21,26 +22,39 @@ export const linkPath = '/admin/new-password'
  */
 export const resetMailsPerHourMax = 3
 
-const claimsSchema = z.object({ id: z.string(), version: z.int(), expiresAt: z.string() })
+const claimsSchema = z.object({
+  id: z.string(),
+  version: z.int(),
+  expiresAt: z.string(),
+  /** Set in an invitation that was made with the admin token, which ends with that token. */
+  proof: z.array(z.string()).optional(),
+})
 const getResetCounter = defineService(() => new WindowCounter(hourMs))
 
 /** An invitation's link, and whether the SMTP server accepted an e-mail with it. */
 export type InvitationLink = { readonly url: string; readonly expiresAt: string; readonly emailed: boolean }
 
-function createUrl(shop: AppContext, base: string, { id, version }: Person, expiresAt: string): string {
-  return `${base}${linkPath}?token=${shop.staffTokens.sign('link', { id, version, expiresAt })}`
+function createUrl(
+  shop: AppContext,
+  base: string,
+  { id, version, invitation }: Person,
+  expiresAt: string,
+): string {
+  const proof = invitation?.by === defaultAdminName ? shop.auth.staffSessions.proveAdminToken() : undefined
+  return `${base}${linkPath}?token=${shop.staffTokens.sign('link', { id, version, expiresAt, proof })}`
 }
 
 /**
  * Returns the person for whom a link is valid, or null. Choosing a password ends all of the person's links.
  */
 export async function findLinkedPerson(
-  { staffTokens, people }: AppContext,
+  { staffTokens, people, auth }: AppContext,
   token: string,
 ): Promise<Person | null> {
   await staffTokens.catchUp(token)
   const claims = staffTokens.verify('link', claimsSchema, token)
   if (claims === null || claims.expiresAt <= people.now()) return null
+  if (claims.proof !== undefined && !auth.staffSessions.isAdminTokenProof(claims.proof)) return null
   const person = people.find(claims.id)
   if (person?.version !== claims.version) return null
   if (person.passwordHash === null) return person.invitation === null ? null : person
@@ -48,7 +62,12 @@ export async function findLinkedPerson(
   return people.mustEnroll(person) ? null : person
 }
 
-async function send(shop: AppContext, { email }: Person, content: Omit<Content, 'title'>): Promise<boolean> {
+/** Makes one attempt to e-mail a person, and returns whether the SMTP server accepted it. */
+export async function send(
+  shop: AppContext,
+  { email }: Person,
+  content: Omit<Content, 'title'>,
+): Promise<boolean> {
   if (!shop.node.mail.isConfigured()) return false
   const { brand, theme, admin } = shop.branding
   const titled = { ...content, title: content.subject }

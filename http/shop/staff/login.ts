@@ -6,7 +6,7 @@ import { minuteMs } from '../../../node/util/durations.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
-import { requireCurrent } from '../../core/auth/staff-sessions.ts'
+import { requireCurrent, type StaffSession } from '../../core/auth/staff-sessions.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { readForm, seeOther, movedPage } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -17,6 +17,7 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
+import { verifyPassword } from './actions.ts'
 import { actionForm, currentPassword, entryPage } from './forms.ts'
 import {
   challengePath,
@@ -43,6 +44,11 @@ function safeRedirectPath(next: string | undefined): string {
   return next !== undefined && /^\/(cluster|docs|admin(\/\w[\w.-]*)*)$/.test(next) ? next : '/admin'
 }
 
+/** Returns the session of a request to an admin page. */
+export function findSession({ shop, context }: AppRequest): StaffSession | null {
+  return shop.auth.staffSessions.find(getCookie(context, adminCookie) ?? '')
+}
+
 /** Redirects with the cookie of a session. The session that the browser had before ends. */
 export async function enter(
   { shop, context }: AppRequest,
@@ -60,11 +66,15 @@ export async function enter(
  */
 async function admit(request: AppRequest, person: Person, next: string | undefined): Promise<Response> {
   const { people, auth } = request.shop
-  if (people.needsReview() && person.role !== 'owner')
+  const staff = { kind: 'person', id: person.id, name: person.name } as const
+  if (people.needsReview() && person.role !== 'owner') {
+    auth.accessLog.refused(request.context, staff)
     throw new SoukError(
       'forbidden',
       t('the shop was restored, and an owner must confirm the staff list before you can log in'),
     )
+  }
+  auth.accessLog.loggedIn(request.context, staff, person.passkeys.length > 0 ? 'passkey' : 'password')
   return await enter(request, auth.staffSessions.issueForPerson(person), safeRedirectPath(next))
 }
 
@@ -114,22 +124,8 @@ const passwordForm = actionForm({
     password: currentPassword(input),
   }),
   async run({ email, password, next }, request) {
-    const { node, people, attempts, clientIps } = request.shop
-    requireCurrent(node)
-    // The prefix keeps a shopper's account with the same address from resetting the count.
-    const known = await attempts.withPassword(
-      `staff ${email}`,
-      clientIps.of(request.context),
-      'unauthorized',
-      async () => {
-        const person = people.findByEmail(email)
-        // Hash even for an unknown address, so that timing does not reveal staff.
-        const isRight = await node.hasher.verify(password, person?.passwordHash ?? null)
-        if (person === null || !isRight)
-          throw new SoukError('unauthorized', t('wrong email address or password'))
-        return person
-      },
-    )
+    requireCurrent(request.shop.node)
+    const known = await verifyPassword(request, { email, password }, t('wrong email address or password'))
     return await continueLogin(request, known, next)
   },
   view(fields, { typed, message, ...request }) {
@@ -193,6 +189,14 @@ export const loginPages = [
           'unauthorized',
           t('Invalid token or API key. Check that it is complete and has not expired.'),
         )
+      if (staff.kind === 'key' && shop.people.requiresPasskeys()) {
+        shop.auth.accessLog.refused(context, staff)
+        throw new SoukError(
+          'forbidden',
+          t('This shop requires passkeys, so API keys work only with the API.'),
+        )
+      }
+      shop.auth.accessLog.loggedIn(context, staff, 'token')
       return await enter(request, shop.auth.staffSessions.issueForKey(staff), safeRedirectPath(next))
     }
     return await attempt(logIn, (message) => tokenView(request, typed, message))

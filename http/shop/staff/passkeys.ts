@@ -178,6 +178,9 @@ export async function verifyPasskey(
     return verified
       ? { person: holder, id: passkey.id, counter: authenticationInfo.newCounter, atMs: challengeAtMs }
       : null
+  }).catch((error: unknown) => {
+    shop.auth.accessLog.failed(request.context, known, 'passkey')
+    throw error
   })
   return await shop.people.changeOwn(person, ({ passkeys, challengeAtMs }) => {
     if (atMs <= challengeAtMs) throw notAccepted()

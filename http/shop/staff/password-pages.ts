@@ -13,9 +13,11 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { hashNewPassword } from './actions.ts'
 import { actionForm, entryPage, newPassword, usernameField } from './forms.ts'
 import { findLinkedPerson, linkPath, sendResetLink } from './links.ts'
 import { continueLogin, credentialCost, loginView } from './login.ts'
+import { tellOwners } from './owner-mails.ts'
 import { nameRole } from './role-texts.ts'
 
 const forgotPath = '/admin/forgot'
@@ -62,8 +64,8 @@ function expiredView(): View {
 const passwordForm = actionForm({
   inputs: (input) => ({ token: input.hidden(), password: newPassword(input) }),
   async run({ password }, request: AppRequest & { readonly person: Person }) {
-    const { people, node } = request.shop
-    const passwordHash = await node.hasher.hash(password, 'owner')
+    const { people } = request.shop
+    const passwordHash = await hashNewPassword(request.shop, password, request.person)
     const { id, name } = request.person
     const person = await actingAs({ kind: 'person', id, name }, () =>
       people.changeOwn(request.person, ({ version, joinedAt }) => ({
@@ -73,6 +75,7 @@ const passwordForm = actionForm({
         joinedAt: joinedAt ?? people.now(),
       })),
     )
+    tellOwners(request, name, [t('{name} has chosen a password through a link.', { name })])
     return await attempt(
       () => continueLogin(request, person),
       (message) => loginView(request, {}, message),

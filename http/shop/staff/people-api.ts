@@ -72,6 +72,7 @@ export const peopleRoutes = [
     handler: ({ shop }) => ({ items: shop.people.list().map(serialize), next: null }),
   }),
   owners.post(path, {
+    isSensitive: true,
     summary: 'Invite a person. If the response is lost, reset them for a new link',
     body: requestObject('StaffInvitation', { name, email: emailField, role, sendEmail }),
     responses: { 201: invitedSchema },
@@ -91,6 +92,7 @@ export const peopleRoutes = [
     handler: ({ shop, context }) => serialize(shop.people.get(context.req.param('id') ?? '')),
   }),
   owners.patch(`${path}/{id}`, {
+    isSensitive: true,
     summary: 'Change a person’s name or role. It applies to their open sessions too',
     body: requestObject('StaffChange', { name: name.optional(), role: role.optional() }),
     responses: { 200: personSchema },
@@ -104,6 +106,7 @@ export const peopleRoutes = [
     },
   }),
   owners.post(`${path}/{id}/reset`, {
+    isSensitive: true,
     summary: 'End a person’s password, passkeys, sessions and links, and invite them again',
     body: requestObject('StaffReset', { sendEmail }),
     responses: { 200: invitedSchema },
@@ -115,6 +118,7 @@ export const peopleRoutes = [
     },
   }),
   owners.delete(`${path}/{id}`, {
+    isSensitive: true,
     summary:
       'Remove a person or revoke their invitation: ' +
       'at once on this node, and within a second on all connected nodes',
@@ -128,6 +132,7 @@ export const peopleRoutes = [
     handler: ({ shop }) => serializeSettings(shop),
   }),
   owners.put(`${path}-settings`, {
+    isSensitive: true,
     summary: 'Require passkeys, or make them optional. An owner must have one first',
     body: requestObject('StaffSettingsChange', { requirePasskeys: z.boolean(), needsReview: readOnlyField }),
     responses: { 200: settingsSchema },
@@ -138,6 +143,7 @@ export const peopleRoutes = [
     },
   }),
   owners.post(`${path}-settings/finish-review`, {
+    isSensitive: true,
     summary: 'Confirm the staff list after a restore or recovery, so that everybody on it can log in again',
     responses: { 200: settingsSchema },
     problems: writeProblems,

@@ -15,15 +15,18 @@ import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { parseNewName } from './actions.ts'
+import { hashNewPassword, parseNewName } from './actions.ts'
+import { dependentsNotice } from './dependents.ts'
 import { actionForm, newPassword, personName } from './forms.ts'
 import { deliverInvitation } from './links.ts'
 import { enter } from './login.ts'
 import { staffNotices } from './notices.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
+import { sessionsPath } from './sessions.ts'
 
 const path = '/admin/staff'
 const owners = adminPage('system')
+const sensitive = { isSensitive: true }
 
 function getPerson({ shop, context }: AdminVisit): Person {
   return shop.people.get(context.req.param('id') ?? '')
@@ -60,6 +63,10 @@ function listView(visit: AdminVisit, message: Content): View {
       ? t('Passkeys are required. Staff without one can do nothing until they add one.')
       : t('Passkeys are optional. If you require them, staff without one can do nothing until they add one.'),
   )
+  const sessions = section(
+    t('Sessions'),
+    html`<p><a href="${sessionsPath}">${t('See who is logged in')}</a></p>`,
+  )
   const review = section(
     t('Confirm the staff list'),
     buttonForm(`${path}/review`, t('This list is correct')),
@@ -69,7 +76,7 @@ function listView(visit: AdminVisit, message: Content): View {
   )
   const body = html`${pageHead(t('Staff'), addLink(`${path}/new`, t('Invite staff')))} ${message}
     ${staffNotices(visit)} ${listTable('list', [t('Name'), t('Role'), t('Login')], rows, t('No staff yet.'))}
-    <div class="settings-form">${people.needsReview() ? review : ''} ${passkeys}</div>`
+    <div class="settings-form">${people.needsReview() ? review : ''} ${passkeys} ${sessions}</div>`
   return settingsView(t('Staff'), body)
 }
 
@@ -129,9 +136,14 @@ const ownerForm = actionForm({
     password: newPassword(input),
   }),
   async run({ name, email, password }, visit: AdminVisit) {
-    const { people, node, auth } = visit.shop
+    const { people, auth } = visit.shop
     const fields = { name: parseNewName(name), email }
-    const owner = await people.createOwner(fields, await node.hasher.hash(password, 'owner'), visit.staff)
+    const owner = await people.createOwner(
+      fields,
+      await hashNewPassword(visit.shop, password, fields),
+      visit.staff,
+    )
+    auth.accessLog.loggedIn(visit.context, { kind: 'person', id: owner.id, name: owner.name }, 'password')
     return await enter(visit, auth.staffSessions.issueForPerson(owner), '/admin')
   },
   view(fields, { message }) {
@@ -191,7 +203,7 @@ const personForm = actionForm({
   },
   view(fields, visit) {
     const person = getPerson(visit)
-    const body = html`${visit.message}
+    const body = html`${visit.message} ${dependentsNotice(visit.shop, { kind: 'person', id: person.id })}
       <div class="settings-form">
         <section class="box">
           ${buttonForm(`${path}/${person.id}`, t('Save'), '', Object.values(fields))}
@@ -204,7 +216,7 @@ const personForm = actionForm({
 
 /** Defines a button's route. If it is refused, the list says why. */
 function action(name: string, run: (visit: AdminVisit) => Promise<Awaited<PageResult> | void>): Page {
-  return owners.post(`${path}/${name}`, (visit) =>
+  return owners.post(`${path}/${name}`, sensitive, (visit) =>
     attempt(
       async () => (await run(visit)) ?? seeOther(visit.shop, `${path}?done=changed`),
       (message) => listView(visit, message),
@@ -216,11 +228,11 @@ function action(name: string, run: (visit: AdminVisit) => Promise<Awaited<PageRe
 export const peoplePages = [
   owners.get(path, (visit) => listView(visit, doneNotice(visit, '', { changed: t('Staff updated.') }))),
   owners.get(`${path}/new`, (visit) => inviteForm.show(visit, { role: 'packer', sendEmail: 'true' })),
-  owners.post(`${path}/new`, (visit) => inviteForm.submit(visit)),
+  owners.post(`${path}/new`, sensitive, (visit) => inviteForm.submit(visit)),
   owners.get(`${path}/owner`, (visit) =>
     visit.shop.people.hasOwner() ? seeOther(visit.shop, path) : ownerForm.show(visit),
   ),
-  owners.post(`${path}/owner`, (visit) => ownerForm.submit(visit)),
+  owners.post(`${path}/owner`, sensitive, (visit) => ownerForm.submit(visit)),
   action('passkeys', async ({ shop, context, staff }) => {
     const { required } = await readForm(context)
     await shop.people.setRequiresPasskeys(required !== 'false', staff)
@@ -230,7 +242,7 @@ export const peoplePages = [
     const { name, role } = getPerson(visit)
     return personForm.show(visit, { name, role })
   }),
-  owners.post(`${path}/:id`, (visit) => personForm.submit(visit)),
+  owners.post(`${path}/:id`, sensitive, (visit) => personForm.submit(visit)),
   action(':id/reset', async (visit) => {
     const { sendEmail } = await readForm(visit.context)
     return await linkView(

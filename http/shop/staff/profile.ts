@@ -1,13 +1,13 @@
 /** The page on which people change their own name, password and passkeys. */
 
-import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import type { Person } from '../../../node/shop/staff/person.ts'
-import { minuteMs } from '../../../node/util/durations.ts'
+import { hourMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { adminCookie } from '../../core/auth/auth.ts'
+import { idleTimeoutsMs, type ListedSession } from '../../core/auth/staff-sessions.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
+import { markSensitive } from '../../core/routes/sensitive.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { hidden } from '../../core/ui/components.ts'
@@ -23,35 +23,25 @@ import {
 } from '../../core/ui/forms/input.ts'
 import { createInputs } from '../../core/ui/forms/inputs.ts'
 import { assignErrors, attempt } from '../../core/ui/forms/submission.ts'
-import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { parseNewName } from './actions.ts'
-import { newPassword, personName, usernameField } from './forms.ts'
-import { enter } from './login.ts'
+import { hashNewPassword, parseNewName, verifyPassword } from './actions.ts'
+import { currentPassword, newPassword, personName, usernameField } from './forms.ts'
+import { enter, findSession } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
-
-/**
- * How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is
- * usually older.
- */
-export const recentLoginMs = 15 * minuteMs
+import { endSessions, sessionsTable } from './sessions.ts'
 
 type OwnVisit = AdminVisit & { readonly person: Person; readonly loggedInAtMs: number }
 
 /** Returns the request with its person, or null for the admin token and API keys. */
 function toOwnVisit(visit: AdminVisit): OwnVisit | null {
-  const session = visit.shop.auth.staffSessions.find(getCookie(visit.context, adminCookie) ?? '')
+  const session = findSession(visit)
   return session?.person ? { ...visit, ...session, person: session.person } : null
 }
 
-function isRecent({ shop, loggedInAtMs }: OwnVisit): boolean {
-  return shop.node.clusterTime.nowMs() - loggedInAtMs < recentLoginMs
-}
-
-function requireRecent(visit: OwnVisit): void {
-  if (!isRecent(visit))
-    throw new SoukError('unauthorized', t('log in again to change your password or passkeys'))
+function listOwnSessions({ shop, person }: OwnVisit): ListedSession[] {
+  return shop.auth.staffSessions.list().filter(({ staff }) => staff.id === person.id)
 }
 
 function getInputs({ shop }: AdminVisit) {
@@ -60,6 +50,7 @@ function getInputs({ shop }: AdminVisit) {
   const passkeyName = input.text(t('Name of the new passkey'), { lengthMax: 60, hint })
   return {
     name: personName(input),
+    current: currentPassword(input, t('Current password')),
     password: newPassword(input),
     passkeyName,
     credential: input.hidden(),
@@ -74,18 +65,11 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
   const warning = t('You can no longer log in with it, and your other sessions end.')
   const rows = person.passkeys.map(({ id, name, createdAt }) => [
     html`${name}<small>${relativeTime(shop, createdAt)}</small>`,
-    isRecent(visit) ? confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })) : '',
+    confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })),
   ])
   const content = html`${nameField}<button class="secondary">${t('Add a passkey')}</button>`
-  const addForm = isRecent(visit)
-    ? passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
-    : loginAgainHtml()
+  const addForm = passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
   return html`${rows.length === 0 ? '' : listTable('list', [], rows, '')} ${addForm}`
-}
-
-function loginAgainHtml(): Html {
-  const a = linkTo(`/admin/login?next=${path}`)
-  return html`<p>${tHtml('To change this, <a>log in again</a>.', { a })}</p>`
 }
 
 function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, errors: Errors = {}): View {
@@ -97,6 +81,7 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
   })
   const password = buttonForm(`${path}/password`, t('Change password'), 'secondary', [
     usernameField(person.email),
+    fields.current,
     fields.password,
   ])
   const enroll = html`<p class="notice warning">
@@ -109,15 +94,16 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
       'A passkey logs you in with your fingerprint, face or PIN. Once you have one, your password alone is no longer enough.',
     ),
   )
-  const passwordSection = section(
-    t('Password'),
-    isRecent(visit) ? password : loginAgainHtml(),
-    t('Changing it ends your other sessions.'),
-  )
+  const passwordSection = section(t('Password'), password, t('Changing it ends your other sessions.'))
   const sessionsSection = section(
     t('Sessions'),
-    buttonForm(`${path}/log-out`, t('Log out everywhere'), 'secondary'),
-    t('A session lasts 7 days.'),
+    [
+      sessionsTable(visit, listOwnSessions(visit), `${path}/end-session`),
+      buttonForm(`${path}/log-out`, t('Log out everywhere'), 'secondary'),
+    ],
+    t('A session ends after {hours} hours without use, and after 7 days at the latest.', {
+      hours: idleTimeoutsMs[person.role] / hourMs,
+    }),
   )
   const identity = html`<small>${formatEmail(person.email)} · ${nameRole(person.role)}</small>`
   const heading = html`${t('Profile')} ${identity}`
@@ -138,8 +124,9 @@ function action<Name extends keyof AllInputs>(
   name: string,
   names: readonly Name[],
   run: (values: InputValues<Pick<AllInputs, Name>>, visit: OwnVisit) => Promise<Person | null>,
+  { isSensitive = false } = {},
 ): Page {
-  return adminPage('profile').post(`${path}/${name}`, async (request) => {
+  return adminPage('profile').post(`${path}/${name}`, { isSensitive }, async (request) => {
     const visit = toOwnVisit(request)
     if (visit === null) throw new SoukError('not-found', t('only people have a profile'))
     const { shop, context, loggedInAtMs } = visit
@@ -179,25 +166,44 @@ export const profilePages = [
   action('name', ['name'], ({ name }, { shop, person }) =>
     shop.people.changeOwn(person, () => ({ name: parseNewName(name) })),
   ),
-  action('password', ['password'], async ({ password }, visit) => {
-    requireRecent(visit)
-    const passwordHash = await visit.shop.node.hasher.hash(password, 'owner')
+  action('password', ['current', 'password'], async ({ current, password }, visit) => {
+    // The current password is the fresh login.
+    await verifyPassword(visit, { email: visit.person.email, password: current }, t('the password is wrong'))
+    markSensitive(visit)
+    const passwordHash = await hashNewPassword(visit.shop, password, visit.person)
     return await visit.shop.people.changeOwn(visit.person, ({ version }) => ({
       passwordHash,
       version: version + 1,
     }))
   }),
-  action('add-passkey', ['passkeyName', 'credential'], ({ passkeyName, credential }, visit) => {
-    requireRecent(visit)
-    return addPasskey(visit, visit.person, passkeyName, credential)
-  }),
-  action('remove-passkey', ['id'], ({ id }, visit) => {
-    requireRecent(visit)
-    return visit.shop.people.changeOwn(visit.person, ({ passkeys, version }) => ({
-      passkeys: passkeys.filter((passkey) => passkey.id !== id),
-      version: version + 1,
-    }))
-  }),
+  action(
+    'add-passkey',
+    ['passkeyName', 'credential'],
+    ({ passkeyName, credential }, visit) => addPasskey(visit, visit.person, passkeyName, credential),
+    { isSensitive: true },
+  ),
+  action(
+    'remove-passkey',
+    ['id'],
+    ({ id }, visit) =>
+      visit.shop.people.changeOwn(visit.person, ({ passkeys, version }) => ({
+        passkeys: passkeys.filter((passkey) => passkey.id !== id),
+        version: version + 1,
+      })),
+    { isSensitive: true },
+  ),
+  action(
+    'end-session',
+    ['id'],
+    async ({ id }, visit) => {
+      await endSessions(
+        visit,
+        listOwnSessions(visit).filter((session) => session.id === id),
+      )
+      return null
+    },
+    { isSensitive: true },
+  ),
   action('log-out', [], async (_, { shop, person }) => {
     await shop.people.changeOwn(person, ({ version }) => ({ version: version + 1 }))
     return null

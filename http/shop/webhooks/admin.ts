@@ -306,6 +306,8 @@ async function runAction(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages that manage webhooks and show their deliveries. */
 export const webhookPages = [
-  ...editor.routes({ read: 'system', write: 'system' }),
-  adminPage('system').post(`${path}/:name/:action`, (visit) => editor.act(visit, () => runAction(visit))),
+  ...editor.routes({ read: 'system', write: 'system', isSensitive: true }),
+  adminPage('system').post(`${path}/:name/:action`, { isSensitive: true }, (visit) =>
+    editor.act(visit, () => runAction(visit)),
+  ),
 ]

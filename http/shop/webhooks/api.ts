@@ -76,6 +76,7 @@ export const webhookRoutes = [
     },
   }),
   administrator('system').put('/api/admin/webhooks/{name}', {
+    isSensitive: true,
     summary: 'Create or update a webhook. Names use lowercase letters, digits and dashes',
     body: webhookBody,
     responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
@@ -89,12 +90,14 @@ export const webhookRoutes = [
     },
   }),
   administrator('system').delete('/api/admin/webhooks/{name}', {
+    isSensitive: true,
     summary: 'Delete a webhook. Idempotent',
     responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: ({ shop, context }) => shop.node.webhooks.delete(webhookName(context)),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
+    isSensitive: true,
     summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
     responses: { 200: secretResponseSchema },
     handler: async ({ shop, context }) => ({

@@ -4,7 +4,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Actor } from '../../util/actor.ts'
-import { named } from '../../util/audit.ts'
+import { fieldChangeSchema, type FieldChange } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -16,11 +16,17 @@ const pageQuery = query('audit-log', { level: 1, request: auditQuerySchema, resp
 /** Records an action that changes nothing else. */
 const recordAction = command('audit.record', {
   level: 1,
-  body: z.object({ action: text().max(60), subject: text().max(200) }),
+  body: z.object({
+    action: text().max(60),
+    subject: text().max(200),
+    changes: z.array(fieldChangeSchema).max(10).optional(),
+  }),
   // Otherwise the record of a backup would make that backup outdated.
   isHousekeeping: () => true,
   apply: () => succeeded(null),
-  audit: (_rows, { action, subject }) => named(action, subject),
+  audit:
+    (_rows, { action, subject, changes = [] }) =>
+    () => [{ action, subject, changes }],
 })
 
 /** Reads the audit log, and records actions that have no command of their own. */
@@ -52,8 +58,8 @@ class AuditService {
    * Records an action of the current request's staff member, such as an export.
    * @throws `no-primary`, `outcome-unknown`
    */
-  async record(action: string, subject = ''): Promise<void> {
-    await this.#log.submit(recordAction, { action, subject })
+  async record(action: string, subject = '', changes: FieldChange[] = []): Promise<void> {
+    await this.#log.submit(recordAction, { action, subject, changes })
   }
 }
 

@@ -31,6 +31,11 @@ const revisionQuery = query('records-revision', { level: 1, request: z.object({}
  * Reads records from the local replica, which normally lags by under a second, and changes them by the log.
  */
 export class RecordService {
+  /**
+   * Emitted in the caller's async context when a write of this node has committed, or may have. Housekeeping
+   * is left out.
+   */
+  readonly written = new Emitter<[write: RecordsWrite]>()
   readonly #core: Core<RecordRows>
   readonly #changed = new Emitter()
   readonly #replicas = new WeakMap<object, Replica<unknown>>()
@@ -124,11 +129,10 @@ export class RecordService {
    * after eight conflicts; `no-primary`; `outcome-unknown`.
    */
   async write<Result>(build: (batch: Batch) => Result): Promise<Stored<Result>> {
-    const { log } = this.#core
     const { value: first, body: firstBody } = await this.#buildCurrent(build)
     for (let attempt = 1, value = first, body = firstBody; ; attempt += 1) {
       try {
-        const index = await log.submit(writeRecords, body)
+        const index = await this.#submit(body)
         if (body.changes.length === 0)
           return { value, revision: Math.max(0, ...body.conditions.map(({ revision }) => revision)) }
         await this.waitForRevision(index)
@@ -139,6 +143,20 @@ export class RecordService {
         await this.waitForRevision(revision)
         ;({ value, body } = this.#build(build))
       }
+    }
+  }
+
+  async #submit(body: RecordsWrite): Promise<LogIndex> {
+    const announce = (): void => {
+      if (!body.isHousekeeping || body.changes.length === 0) this.written.emit(body)
+    }
+    try {
+      const index = await this.#core.log.submit(writeRecords, body)
+      announce()
+      return index
+    } catch (error) {
+      if (isSoukError(error) && error.code === 'outcome-unknown') announce()
+      throw error
     }
   }
 

@@ -18,6 +18,8 @@ const keySchema = z.object({
   by: text(),
   /** Their id, if that was a person. */
   byPerson: text().optional(),
+  /** The id of the key that created it, and of everybody who has changed its role or extended it since. */
+  grantedBy: z.array(text()).optional(),
   createdAt: text(),
   ends: text().nullable(),
 })

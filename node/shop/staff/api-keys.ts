@@ -4,8 +4,10 @@ import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { withValues } from '../../util/message.ts'
 import type { Staff } from '../../util/staff.ts'
+import type { Batch } from '../records/batch.ts'
 import type { RecordService } from '../records/records.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey, type PutKeyResult } from './api-key.ts'
+import { endAccess, findDependents, mayGrant, requireGrantor, type Dependents } from './grants.ts'
 import { createUuid } from './ids.ts'
 
 /** How long after an API key's creation a retry of that request still returns the key's secret. */
@@ -102,7 +104,8 @@ export class ApiKeys {
   }
 
   /**
-   * Creates a key, or updates the role and expiry of the key with this name.
+   * Creates a key, or updates the role and expiry of the key with this name. Its dependents never get to
+   * outlast it, and end if its role may no longer give access.
    * @throws `conflict` if `isNew` is set and the name is taken, or at 500 keys. `invalid-request` for an
    * expiry in the past. `forbidden` if the key would outlive its creator's key. Also the errors of a log
    * proposal.
@@ -121,13 +124,22 @@ export class ApiKeys {
       hash: hashSecret(deriveSecrets(id)[0] ?? ''),
       by: creator.name,
       byPerson: creator.kind === 'person' ? creator.id : undefined,
+      grantedBy: creator.kind === 'key' ? [creator.id] : undefined,
       createdAt: formatInstant(this.#now()),
     }
     const { value: key } = await this.#records.write((batch) => {
+      requireGrantor(this.#records, creator)
       const former = batch.get(apiKeyRecords, name)
       if (former !== undefined && isNew && this.#recoverSecret(former, deriveSecrets) === null)
         throw new SoukError('conflict', withValues('{name} has a key already', { name }))
-      return batch.put(apiKeyRecords, { ...(former ?? fresh), role, ends })
+      if (former === undefined) return batch.put(apiKeyRecords, { ...fresh, role, ends })
+      // Otherwise a key could give lasting access by promoting one that it has not created.
+      const isGranted =
+        creator.kind !== 'admin-token' && (role !== former.role || outlasts(ends, former.ends))
+      const grantedBy = isGranted ? [...new Set(former.grantedBy).add(creator.id)] : former.grantedBy
+      const changed = { ...former, role, ends, grantedBy }
+      this.#limitDependents(batch, changed)
+      return batch.put(apiKeyRecords, changed)
     })
     return { key, secret: this.#recoverSecret(key, deriveSecrets), isNew: key.id === id }
   }
@@ -138,19 +150,53 @@ export class ApiKeys {
     return deriveSecrets(key.id).find((secret) => hashSecret(secret) === key.hash) ?? null
   }
 
-  /** Revokes a key. Succeeds for an unknown name, so that a retry is idempotent. */
+  #limitDependents(batch: Batch, { id, role, ends }: ApiKey): void {
+    const { keys, invited } = this.findDependents({ kind: 'key', id })
+    if (!mayGrant(role)) return endAccess(batch, { keys, invited })
+    if (ends === null) return
+    endAccess(batch, { keys: [], invited })
+    for (const key of keys) if (outlasts(key.ends, ends)) batch.put(apiKeyRecords, { ...key, ends })
+  }
+
+  /** Returns the keys and invitations that end with a key, or when a person is no longer an owner. */
+  findDependents(grantor: Pick<Staff, 'kind' | 'id'>): Dependents {
+    return findDependents(this.#records, grantor)
+  }
+
+  /**
+   * Makes a key depend on `by` alone, as if they had created it.
+   * @throws `not-found`, or `forbidden` if `by` is a key
+   */
+  async adopt(name: string, by: Staff): Promise<void> {
+    if (by.kind === 'key') throw new SoukError('forbidden', 'only an owner or the admin token can do this')
+    await this.#records.write((batch) => {
+      requireGrantor(this.#records, by)
+      const key = batch.get(apiKeyRecords, name)
+      if (key === undefined) throw new SoukError('not-found', 'there is no such API key')
+      const byPerson = by.kind === 'person' ? by.id : undefined
+      batch.put(apiKeyRecords, { ...key, by: by.name, byPerson, grantedBy: undefined })
+    })
+  }
+
+  /** Revokes a key and its dependents. Succeeds for an unknown name, so that a retry is idempotent. */
   async revoke(name: string): Promise<void> {
     await this.#records.write((batch) => {
       const key = batch.get(apiKeyRecords, name)
-      if (key !== undefined) batch.delete(apiKeyUseRecords, key.id)
-      batch.delete(apiKeyRecords, name)
+      if (key === undefined) return
+      const { keys, invited } = this.findDependents({ kind: 'key', id: key.id })
+      endAccess(batch, { keys: [key, ...keys], invited })
     })
   }
 }
 
+/** Returns whether one expiry is later than another. Null is never. */
+function outlasts(ends: string | null, other: string | null): boolean {
+  return other !== null && (ends === null || parseInstant(ends) > parseInstant(other))
+}
+
 /** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
-  if (last === null || (ends !== null && parseInstant(ends) <= parseInstant(last))) return
+  if (last === null || !outlasts(ends, last)) return
   throw new SoukError(
     'forbidden',
     withValues('your own key expires at {time}, and this key must not outlive it', { time: last }),

@@ -4,6 +4,7 @@ import { recordsModule } from '../records/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { ApiKeys } from './api-keys.ts'
 import { People } from './people.ts'
+import { SessionUses } from './sessions.ts'
 
 /** The people who work in the admin, and the API keys of integrations. */
 export const staffModule = defineModule({
@@ -13,5 +14,6 @@ export const staffModule = defineModule({
   create: (core, { records, settings, users }) => ({
     people: new People(core, { records, settings, users }),
     apiKeys: new ApiKeys(core, records),
+    sessionUses: new SessionUses(core, records),
   }),
 })

@@ -7,6 +7,7 @@ import { invalidField } from '../../util/field-errors.ts'
 import type { Staff } from '../../util/staff.ts'
 import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
+import { endAccess, findDependents, requireGrantor } from './grants.ts'
 import { createUuid } from './ids.ts'
 import { personRecords, staffSetting, type Person, type PersonFields, type StaffSettings } from './person.ts'
 
@@ -30,13 +31,12 @@ function requireLasting({ ends }: Staff): void {
   if (ends !== null) throw new SoukError('forbidden', 'an API key that expires can’t give people access')
 }
 
-/**
- * Checks the rules that hold for every change of the list, and cancels the invitations of those who no longer
- * may invite.
- */
-function applyRules(before: readonly Person[], after: readonly Person[]): Person[] {
-  const hasOwner = (people: readonly Person[], id?: string): boolean =>
-    people.some((one) => one.id === id && one.role === 'owner')
+function hasOwner(people: readonly Person[], id: string): boolean {
+  return people.some((one) => one.id === id && one.role === 'owner')
+}
+
+/** Checks the rules that hold for every change of the list. */
+function checkRules(before: readonly Person[], after: readonly Person[]): void {
   const isOwnerLeaving = before.some((one) => isJoinedOwner(one) && !hasOwner(after, one.id))
   if (isOwnerLeaving && !after.some(({ role, passwordHash }) => role === 'owner' && passwordHash !== null))
     throw new SoukError('conflict', 'the shop needs an owner; make somebody else an owner first')
@@ -44,9 +44,6 @@ function applyRules(before: readonly Person[], after: readonly Person[]): Person
     throw invalidField('email', 'a staff member already has this email address')
   if (new Set(after.map(({ name }) => name.toLowerCase())).size < after.length)
     throw invalidField('name', 'a staff member already has this name')
-  const isCanceled = ({ invitation }: Person): boolean =>
-    hasOwner(before, invitation?.by) && !hasOwner(after, invitation?.by)
-  return after.map((person) => (isCanceled(person) ? { ...person, invitation: null } : person))
 }
 
 type Needs = {
@@ -119,7 +116,10 @@ export class People {
   async invite(fields: PersonFields, by: Staff): Promise<Person> {
     requireLasting(by)
     const person = { ...this.#create(fields), invitation: this.#createInvitation(by) }
-    await this.#change(({ people }) => ({ people: [...people, person] }))
+    await this.#change(({ people }) => {
+      requireGrantor(this.#needs.records, by)
+      return { people: [...people, person] }
+    })
     return person
   }
 
@@ -131,6 +131,7 @@ export class People {
     requireLasting(by)
     const person = { ...this.#create({ ...fields, role: 'owner' }), passwordHash, joinedAt: this.now() }
     await this.#change(({ people }) => {
+      requireGrantor(this.#needs.records, by)
       if (people.some(isJoinedOwner)) throw new SoukError('conflict', 'the shop already has an owner')
       return { people: [...people, person] }
     })
@@ -143,7 +144,10 @@ export class People {
    */
   async update(id: string, fields: Partial<Omit<PersonFields, 'email'>>, by: Staff): Promise<Person> {
     if (fields.role !== undefined) requireLasting(by)
-    return await this.#changePerson(id, () => fields)
+    return await this.#changePerson(id, () => {
+      requireGrantor(this.#needs.records, by)
+      return fields
+    })
   }
 
   /**
@@ -154,7 +158,10 @@ export class People {
     requireLasting(by)
     if (id === by.id) throw new SoukError('conflict', 'change your own login in your profile')
     const cleared = { passwordHash: null, passkeys: [], invitation: this.#createInvitation(by) }
-    return await this.#changePerson(id, ({ version }) => ({ ...cleared, version: version + 1 }))
+    return await this.#changePerson(id, ({ version }) => {
+      requireGrantor(this.#needs.records, by)
+      return { ...cleared, version: version + 1 }
+    })
   }
 
   /**
@@ -229,11 +236,14 @@ export class People {
     const { value } = await records.write((batch) => {
       const before = this.#read()
       const cluster = before.people.length === 0 ? users.cluster() : before.cluster
-      const { people: changed, ...own } = { ...before, cluster, ...change(before) }
-      const people = applyRules(before.people, changed)
+      const { people, ...own } = { ...before, cluster, ...change(before) }
+      checkRules(before.people, people)
       for (const { id } of before.people)
         if (people.every((person) => person.id !== id)) batch.delete(personRecords, id)
       for (const person of people) if (!before.people.includes(person)) batch.put(personRecords, person)
+      for (const { id, role } of before.people)
+        if (role === 'owner' && !hasOwner(people, id))
+          endAccess(batch, findDependents(records, { kind: 'person', id }))
       settings.edit(batch, staffSetting, () => own)
       return { ...own, people }
     })

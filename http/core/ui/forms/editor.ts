@@ -37,7 +37,11 @@ type Paths = {
 }
 
 /** Who may see and send the form, and how large it may be. */
-type Access = { readonly read: Permission; readonly write: Permission; readonly limits?: RouteFacts }
+type Access = Pick<RouteFacts, 'isSensitive'> & {
+  readonly read: Permission
+  readonly write: Permission
+  readonly limits?: RouteFacts
+}
 
 /** What a form edits. Without a revision, the last save wins. */
 type Loaded<Value = object> = { readonly value: Value; readonly revision?: number }
@@ -103,11 +107,11 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
    * Returns the routes that show and save the form. Only writers see an empty one, unless it is part of the
    * list.
    */
-  routes({ read, write, limits = {} }: Access): Page[] {
+  routes({ read, write, limits = {}, isSensitive = false }: Access): Page[] {
     const { path, addPath, listPath } = this.#form.route
     return (addPath === undefined ? [path] : [addPath, path]).flatMap((at) => [
       adminPage(at === path || at === listPath ? read : write).get(at, this.show),
-      adminPage(write).post(at, limits, this.save),
+      adminPage(write).post(at, { isSensitive, ...limits }, this.save),
     ])
   }
 
@@ -257,6 +261,7 @@ export function editPages<Stored extends Loaded | null, Of extends InputsFor<Val
   form: Definition<Stored, Of, Result> & { readonly route: Access },
 ): Page[] {
   const editor = new Editor(form)
-  const remove = adminPage(form.route.write).post(`${form.route.path}/delete`, editor.remove)
+  const { write, path, isSensitive = false } = form.route
+  const remove = adminPage(write).post(`${path}/delete`, { isSensitive }, editor.remove)
   return [...editor.routes(form.route), ...(form.remove === undefined ? [] : [remove])]
 }

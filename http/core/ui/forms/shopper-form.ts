@@ -5,6 +5,7 @@
 
 import { html } from 'hono/html'
 import { type ErrorCode, isSoukError } from '../../../../node/util/errors.ts'
+import { isCommonPasswordError } from '../../auth/common-passwords.ts'
 import { type Visit, type PageResult, readForm } from '../../routes/page.ts'
 import { alert } from '../components.ts'
 import { type MessageKey, I18n } from '../i18n/messages.ts'
@@ -59,8 +60,9 @@ export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(fo
     try {
       return await form.run(values, { ...visit, typed })
     } catch (error) {
-      const place = isSoukError(error) && form.errors?.[error.code]
-      if (!isSoukError(error) || !place) throw error
+      if (!isSoukError(error)) throw error
+      const place = isCommonPasswordError(error) ? 'entry.passwordCommon' : form.errors?.[error.code]
+      if (place === undefined) throw error
       const reason = typeof place === 'string' ? i18n.t(place) : { [place[0]]: i18n.t(place[1]) }
       return withProblemStatus(await show(visit, typed, reason), error)
     }

@@ -64,6 +64,7 @@ export const clusterRoutes = [
     handler: ({ shop }) => shop.node.cluster.view(),
   }),
   administrator('system').get('/api/admin/backup', {
+    isSensitive: true,
     summary: 'Download a backup of the whole shop, for `souk restore`',
     responses: { 200: { 'application/octet-stream': z.string() } },
     problems: ['no-primary', 'overloaded'],
@@ -172,6 +173,7 @@ export const clusterRoutes = [
     handler: ({ shop }) => ({ items: shop.node.joinTokens.list().map(serializeToken), next: null }),
   }),
   administrator('system').post('/api/admin/cluster/join-tokens', {
+    isSensitive: true,
     summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
     body: requestObject('JoinTokenInput', {
       ttlSeconds: z.int().min(1).max(ttlSecondsMax, 'at most 30 days'),

@@ -217,7 +217,7 @@ const editor = new Editor({
  * data.
  */
 export const mailPages = [
-  ...editor.routes({ read: 'customers:read', write: 'system' }),
+  ...editor.routes({ read: 'customers:read', write: 'system', isSensitive: true }),
   adminPage('system').post(`${path}/discard`, (visit) =>
     editor.act(visit, async () => {
       await visit.shop.node.mail.discard()

@@ -107,7 +107,7 @@ function methodInputs(input: InputTypes) {
 
 /** The admin page for the payment methods. Only owners change them, because they say where the money goes. */
 export const paymentPages = editPages({
-  route: { path: '/admin/payments', read: 'catalog:read', write: 'system' },
+  route: { path: '/admin/payments', read: 'catalog:read', write: 'system', isSensitive: true },
   noun: msg('payment methods'),
   load: ({ shop }) => shop.node.payments.settings(),
   inputs: methodInputs,

@@ -68,8 +68,10 @@ async function visit({ app, url }: TestNode, row: string, headers: object): Prom
 }
 
 test('the table has exactly the routes that need a permission, and no other admin route is open', () => {
-  const declared = routes.flatMap(({ method, path, permission }) =>
-    permission === undefined ? [] : [formatRow(method, path, rolesByPermission[permission])],
+  const declared = routes.flatMap(({ method, path, permission, isSensitive }) =>
+    permission === undefined
+      ? []
+      : [formatRow(method, path, rolesByPermission[permission]) + (isSensitive ? ' sensitive' : '')],
   )
   expect(
     declared.filter((row) => !table.includes(row)),
@@ -127,5 +129,6 @@ test('the OpenAPI document lists the roles of each endpoint', async () => {
       return allowed.length === 0 ? [] : [formatRow(method, path, allowed)]
     }),
   )
-  expect(documented.toSorted()).toEqual(table.filter((row) => row.includes(' /api/')).toSorted())
+  const rows = table.filter((row) => row.includes(' /api/')).map((row) => row.replace(/ sensitive$/, ''))
+  expect(documented.toSorted()).toEqual(rows.toSorted())
 })

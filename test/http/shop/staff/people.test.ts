@@ -5,7 +5,6 @@ import { adminCookie } from '../../../../http/core/auth/auth.ts'
 import { staffSessionLifetimeMs } from '../../../../http/core/auth/staff-sessions.ts'
 import { loginFailuresMax } from '../../../../http/core/server/rate-limits/attempt-limiter.ts'
 import { resetMailsPerHourMax } from '../../../../http/shop/staff/links.ts'
-import { recentLoginMs } from '../../../../http/shop/staff/profile.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
@@ -18,18 +17,24 @@ import {
   type TestNode,
 } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { hire, invite, isLoggedIn, logIn, password, readToken, staffPath, toEmail } from '../../staff.ts'
+import {
+  createKey,
+  skip,
+  hire,
+  invite,
+  isLoggedIn,
+  logIn,
+  password,
+  readToken,
+  staffPath,
+  toEmail,
+} from '../../staff.ts'
 
 const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>
   fetchFrom(app, `${staffPath}${path}`, { method, headers: asAdmin, json })
 const openLink = async (app: TestNode, token: string) =>
   (await fetchFrom(app, `/admin/new-password?token=${token}`)).status
-const skip = (app: TestNode, ms: number) => {
-  const { clusterTime } = app.node
-  for (const clock of ['nowMs', 'calendarMs'] as const)
-    vi.spyOn(clusterTime, clock).mockReturnValue(clusterTime[clock]() + ms)
-}
 
 test('the admin token creates the first owner once, and rescues a locked-out one', async () => {
   const { app } = await startShop()
@@ -174,6 +179,7 @@ test('a restore ends sessions and links, and only owners log in until one confir
   const { app: lost } = await startShop()
   const [ada, pat] = [await hire(lost, 'Ada', 'owner'), await hire(lost, 'Pat', 'packer')]
   const { token } = await invite(lost, 'Bo', 'owner')
+  const asKey = await createKey(lost, 'erp')
   const cluster = await restoredCluster(await takeBackup(lost.host), { nodes: 1 })
   const app = createTestNode(cluster.primary!)
   const stop = cluster.scheduler.runInRealTime(20)
@@ -181,7 +187,7 @@ test('a restore ends sessions and links, and only owners log in until one confir
     await app.app.close()
     await stop()
   })
-  expect((await app.node.audit.list({ q: 'pat', limit: 9 })).items).toHaveLength(2)
+  expect((await app.node.audit.list({ q: 'pat', type: 'staff', limit: 9 })).items).toHaveLength(2)
   expect(await isLoggedIn(ada.client, app)).toBe(false)
   expect(await isLoggedIn(pat.client, app)).toBe(false)
   expect(await openLink(app, token)).toBe(410)
@@ -189,11 +195,18 @@ test('a restore ends sessions and links, and only owners log in until one confir
   expect((await client.get('/admin')).text).toContain('confirm the staff list')
   await invite(app, 'Cy', 'packer')
   expect((await logIn(app, 'Pat')).response.status).toBe(403)
+  const reader = { method: 'PUT', headers: asKey, json: { role: 'reader' } }
+  expect(
+    (await fetchFrom(app, `${staffPath}-settings/finish-review`, { headers: asKey, json: {} })).status,
+  ).toBe(403)
+  expect((await fetchFrom(app, '/api/admin/keys/more', reader)).status).toBe(403)
+  expect((await fetchFrom(app, '/api/admin/orders', { headers: asKey })).status).toBe(200)
   await client.post('/admin/staff/review', {})
+  expect((await fetchFrom(app, '/api/admin/keys/more', reader)).status).toBe(201)
   expect(await isLoggedIn((await logIn(app, 'Pat')).client)).toBe(true)
 })
 
-test('guessing reveals no address, writes nothing, and does not lock the owner out', async () => {
+test('guessing reveals no address, changes no record, and does not lock the owner out', async () => {
   const { app } = await startShop()
   await hire(app, 'Ada', 'owner')
   const write = vi.spyOn(app.node.records, 'write')
@@ -221,19 +234,21 @@ test('links arrive by e-mail, a reset ends all sessions, and an outsider can cau
   await app.node.settings.update(mailSetting, () => json)
   const sent = vi.spyOn(app.node.mail, 'sendOnce')
   const { client } = await hire(app, 'Ada', 'owner')
-  expect(cluster.network.mailServer.mails).toMatchObject([{ to: toEmail('Ada') }])
+  expect(cluster.network.mailServer.mails[0]).toMatchObject({ to: toEmail('Ada') })
   const stranger = new AdminClient(app)
   for (const name of ['Eve', ...Array<string>(2 * resetMailsPerHourMax).fill('Ada')])
     expect((await stranger.post('/admin/forgot', { email: toEmail(name) })).text).toContain(
       'a link is on its way',
     )
   await vi.waitFor(
-    () => expect(cluster.network.mailServer.mails.length).toBeGreaterThan(resetMailsPerHourMax),
+    () => expect(cluster.network.mailServer.mails.length).toBeGreaterThan(resetMailsPerHourMax + 1),
     waitMs,
   )
   expect((await fetchFrom(app, '/api/admin/mail/messages', { headers: asAdmin })).json['items']).toEqual([])
   expect(await isLoggedIn(client)).toBe(true)
-  const tokens = sent.mock.calls.slice(1).map(([{ text }]) => readToken(text))
+  const tokens = sent.mock.calls
+    .filter(([{ subject }]) => subject.startsWith('Reset'))
+    .map(([{ text }]) => readToken(text))
   expect(tokens).toHaveLength(resetMailsPerHourMax)
   await stranger.post('/admin/new-password', { token: tokens[0] ?? '', password: 'another long password' })
   expect(await isLoggedIn(client)).toBe(false)
@@ -241,18 +256,21 @@ test('links arrive by e-mail, a reset ends all sessions, and an outsider can cau
   expect(await openLink(app, tokens[1] ?? '')).toBe(410)
 })
 
-test('a new password needs a recent login, and it and “Log out everywhere” end other sessions', async () => {
+test('a new password needs the current one, and it and “Log out everywhere” end other sessions', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'packer')
-  const next = { password: 'another long password' }
+  const next = { current: password, password: 'another long password' }
   const { client: other } = await logIn(app, 'Ada')
   await client.post('/admin/profile/password', next)
   expect(await isLoggedIn(client)).toBe(true)
   expect(await isLoggedIn(other)).toBe(false)
   const { client: third } = await logIn(app, 'Ada', next.password)
-  skip(app, recentLoginMs)
   expect((await client.post('/admin/profile/name', { name: 'Ada L.' })).status).toBe(303)
-  expect((await client.post('/admin/profile/password', { password })).status).toBe(401)
+  const change = async (fields: Record<string, string>) =>
+    (await client.post('/admin/profile/password', fields)).status
+  expect(await change({ password })).toBe(400)
+  expect(await change({ current: password, password })).toBe(401)
+  expect(await change({ current: next.password, password: 'password1234' })).toBe(400)
   expect(await isLoggedIn(third)).toBe(true)
   await client.post('/admin/profile/log-out', {})
   expect(await isLoggedIn(client)).toBe(false)

@@ -1,0 +1,70 @@
+/** Enforces `isSensitive`: who may make such a change, and who is told of it. */
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import type { Context } from 'hono'
+import type { Person } from '../../../node/api.ts'
+import type { Audited } from '../../../node/util/audit.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { Staff } from '../auth/roles.ts'
+import { defineService, type AppRequest } from '../context.ts'
+import { defineSlot } from '../slots.ts'
+import { getRouteFacts } from './facts.ts'
+
+type Visit = AppRequest & { readonly staff: Staff }
+type Write = { readonly changes: readonly unknown[]; readonly audit: readonly Audited[] }
+
+/** A sensitive request that has taken effect. `entries` are those of its records and settings. */
+export type SensitiveChange = Visit & {
+  readonly entries: readonly Audited[]
+  /** The staff as it was before the request. */
+  readonly peopleBefore: readonly Person[]
+}
+
+/** The functions that are called after each sensitive change. They must neither throw nor wait. */
+export const sensitiveChanges = defineSlot<{ readonly report: (change: SensitiveChange) => void }>()
+
+const marked = new WeakSet<Context>()
+
+/** Collects the writes of each request. */
+const getWrites = defineService(({ node }) => {
+  const writes = new AsyncLocalStorage<Write[]>()
+  node.records.written.on((write) => void writes.getStore()?.push(write))
+  return writes
+})
+
+/**
+ * Has the request's changes reported as sensitive.
+ * @throws `forbidden` for an API key's change while a restored staff list is unconfirmed
+ */
+export function markSensitive({ shop, context, staff }: Visit): void {
+  if (staff.kind === 'key' && !['GET', 'HEAD'].includes(context.req.method) && shop.people.needsReview())
+    throw new SoukError(
+      'forbidden',
+      'the shop was restored, so an owner or the admin token must first confirm the staff list',
+    )
+  marked.add(context)
+}
+
+/** Runs the handler of a staff route, and reports what it has changed if that is sensitive. */
+export async function reportingChanges<Result>(visit: Visit, run: () => Result): Promise<Awaited<Result>> {
+  const { shop, context } = visit
+  if (getRouteFacts(context).isSensitive === true) markSensitive(visit)
+  else if (context.req.method === 'GET') return await run()
+  const peopleBefore = shop.people.list()
+  const writes: Write[] = []
+  let hasSucceeded = false
+  try {
+    const result = await getWrites(shop).run(writes, run)
+    hasSucceeded = true
+    return result
+  } finally {
+    // An endpoint that writes no record, such as that of join tokens, has had its effect if it returns.
+    const hasEffect =
+      writes.length === 0
+        ? hasSucceeded && context.req.path.startsWith('/api/')
+        : writes.some(({ changes }) => changes.length > 0)
+    if (hasEffect && marked.has(context))
+      for (const { report } of sensitiveChanges.list(shop))
+        report({ ...visit, entries: writes.flatMap(({ audit }) => audit), peopleBefore })
+  }
+}

@@ -1,0 +1,29 @@
+import { html } from 'hono/html'
+import type { Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+
+/** Renders the keys and invitations that would end with a key or an owner, if there are any. */
+export function dependentsNotice({ apiKeys }: AppContext, grantor: Pick<Staff, 'kind' | 'id'>): Html | '' {
+  const { keys, invited } = apiKeys.findDependents(grantor)
+  if (keys.length + invited.length === 0) return ''
+  const items = [
+    ...keys.map(
+      ({ name }) =>
+        html`<li>
+          <a href="/admin/keys/${encodeURIComponent(name)}">${t('API key for {name}', { name })}</a>
+        </li>`,
+    ),
+    ...invited.map(({ name }) => html`<li>${t('Invitation for {name}', { name })}</li>`),
+  ]
+  const text = t(
+    'If you end this access or lower its role, the following ends too. To keep a key, open it and take it over first.',
+  )
+  return html`<div class="notice warning">
+    <p>${text}</p>
+    <ul>
+      ${items}
+    </ul>
+  </div>`
+}

@@ -1,0 +1,70 @@
+/** The e-mails that tell all owners of a sensitive change. */
+
+import type { Person } from '../../../node/shop/staff/person.ts'
+import type { Audited } from '../../../node/util/audit.ts'
+import { defineService, type AppRequest } from '../../core/context.ts'
+import type { SensitiveChange } from '../../core/routes/sensitive.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Block } from '../../core/ui/mail/content.ts'
+import { actorKinds, label, nouns, subjects, verbs } from '../audit/labels.ts'
+import { send } from './links.ts'
+
+/** The most changes whose e-mails wait on one node. */
+const waitingMax = 1_000
+/** The most lines of an e-mail. The audit log has the rest. */
+const linesMax = 100
+
+const getOutbox = defineService(() => ({ waiting: 0, last: Promise.resolve() }))
+
+/**
+ * E-mails `lines` to all owners in the background, and to the owners among `peopleBefore`. `by` names who made
+ * the change. A failure is logged.
+ */
+export function tellOwners(
+  { shop, context }: AppRequest,
+  by: string,
+  lines: readonly string[],
+  peopleBefore: readonly Person[] = [],
+): void {
+  if (!shop.node.mail.isConfigured()) return
+  const outbox = getOutbox(shop)
+  if (outbox.waiting >= waitingMax)
+    return shop.logger.warn({ by }, 'too many changes wait to be sent to owners')
+  const people = [...peopleBefore, ...shop.people.list()]
+  const owners = people.filter(({ role, joinedAt }) => role === 'owner' && joinedAt !== null)
+  const values = { shop: shop.branding.brand.name, name: by, address: shop.clientIps.of(context) }
+  const advice = t(
+    'If you didn’t expect this, open the admin now. Check the audit log, the staff, their sessions and the API keys.',
+  )
+  const shown = lines.length > linesMax ? [...lines.slice(0, linesMax), '…'] : lines
+  const content = {
+    subject: t('Security notice for {shop}', values),
+    intro: t('{name} did the following, from the IP address {address}.', values),
+    blocks: [...shown, advice].map((text): Block => ({ kind: 'paragraph', text })),
+  }
+  outbox.waiting += 1
+  outbox.last = outbox.last
+    .then(async () => {
+      for (const owner of new Map(owners.map((one) => [one.id, one])).values())
+        await send(shop, owner, content)
+    })
+    .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to tell the owners of a change'))
+    .finally(() => (outbox.waiting -= 1))
+}
+
+function describe({ action, subject, changes }: Audited): string[] {
+  const [noun = '', verb = ''] = action.split('.')
+  const name = noun === 'setting' ? label(subjects, subject) : subject
+  const fields = changes.map(({ field, before, after }) =>
+    before === null && after === null ? field : `${field}: ${before ?? '–'} → ${after ?? '–'}`,
+  )
+  return [`${label(nouns, noun)} ${name}: ${label(verbs, verb)}`, ...fields]
+}
+
+/** Tells the owners what the audit log has of a change, or else which request made it. */
+export function reportChange(change: SensitiveChange): void {
+  const { context, staff, entries, peopleBefore } = change
+  const by = staff.kind === 'person' ? staff.name : `${staff.name} (${label(actorKinds, staff.kind)})`
+  const lines = entries.length > 0 ? entries.flatMap(describe) : [`${context.req.method} ${context.req.path}`]
+  tellOwners(change, by, lines, peopleBefore)
+}

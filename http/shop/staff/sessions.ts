@@ -1,0 +1,62 @@
+/** The lists of sessions: one's own in the profile, and everybody's for owners. */
+
+import { html } from 'hono/html'
+import type { ListedSession } from '../../core/auth/staff-sessions.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
+import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
+import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
+import { hidden } from '../../core/ui/components.ts'
+import { buttonForm, settingsView } from '../../core/ui/forms/form-page.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { actorKinds, label } from '../audit/labels.ts'
+import { findSession } from './login.ts'
+
+/** The page with everybody's sessions. */
+export const sessionsPath = '/admin/staff/sessions'
+
+/** Renders sessions. Each but the current one has a button that posts its `id` to `action`. */
+export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSession[], action: string): Html {
+  const { shop } = visit
+  const current = findSession(visit)?.id
+  // Sessions are timed by cluster time, which is no date.
+  const offsetMs = shop.node.clusterTime.calendarMs() - shop.node.clusterTime.nowMs()
+  const time = (atMs: number) => relativeTime(shop, new Date(atMs + offsetMs).toISOString())
+  const rows = sessions.map(({ id, staff, address, browser, loggedInAtMs, usedAtMs }) => [
+    html`${staff.name}<small>${staff.kind === 'person' ? '' : label(actorKinds, staff.kind)}</small>`,
+    html`<code>${address}</code><small><code>${browser}</code></small>`,
+    time(loggedInAtMs),
+    time(usedAtMs),
+    id === current ? t('This session') : buttonForm(action, t('End session'), 'secondary', hidden({ id })),
+  ])
+  const heads = [t('Name'), t('IP address'), t('Login'), t('Last used'), t('Sessions')]
+  return html`${listTable('list', heads, rows, t('No other sessions.'))}`
+}
+
+/** Ends the sessions on every node, and records that. */
+export async function endSessions(visit: AdminVisit, sessions: readonly ListedSession[]): Promise<void> {
+  const { staffSessions, accessLog } = visit.shop.auth
+  for (const session of sessions) {
+    await staffSessions.revoke(session)
+    accessLog.ended(visit.context, visit.staff, session.staff.name)
+  }
+}
+
+/** The page on which owners list and end everybody's sessions. */
+export const sessionPages = [
+  adminPage('system').get(sessionsPath, (visit) => {
+    const title = t('Sessions')
+    const body = html`${breadcrumb('/admin/staff', t('Staff'))} ${pageHead(title)}
+    ${sessionsTable(visit, visit.shop.auth.staffSessions.list(), sessionsPath)}
+    ${buttonForm(sessionsPath, t('End all other sessions'), 'secondary', hidden({ id: 'others' }))}`
+    return settingsView(title, body)
+  }),
+  adminPage('system').post(sessionsPath, { isSensitive: true }, async (visit) => {
+    const { id: wanted } = await readForm(visit.context)
+    const current = findSession(visit)?.id
+    const isWanted = ({ id }: ListedSession) => (wanted === 'others' ? id !== current : id === wanted)
+    await endSessions(visit, visit.shop.auth.staffSessions.list().filter(isWanted))
+    return seeOther(visit.shop, sessionsPath)
+  }),
+]

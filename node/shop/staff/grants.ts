@@ -1,0 +1,65 @@
+/** What ends when a person or an API key may no longer give access. */
+
+import { SoukError } from '../../util/errors.ts'
+import type { Role, Staff } from '../../util/staff.ts'
+import type { Batch } from '../records/batch.ts'
+import type { RecordService } from '../records/records.ts'
+import { apiKeyRecords, apiKeyUseRecords, type ApiKey } from './api-key.ts'
+import { personRecords, type Person } from './person.ts'
+
+/** The keys and the invited people whose access depends on somebody. */
+export type Dependents = { readonly keys: readonly ApiKey[]; readonly invited: readonly Person[] }
+
+/** Returns whether a role may give access to others. */
+export function mayGrant(role: Role): boolean {
+  return role === 'owner' || role === 'operator'
+}
+
+/** Returns the ids of the people and keys that have created a key, or changed what it may do. */
+function listGrantors({ byPerson, grantedBy = [] }: ApiKey): string[] {
+  return byPerson === undefined ? grantedBy : [byPerson, ...grantedBy]
+}
+
+/**
+ * Returns what depends on a person or a key, transitively. Of a person's keys, those are only the ones that
+ * may give access, so that the shop's integrations outlast the owner who set them up.
+ */
+export function findDependents(records: RecordService, { kind, id }: Pick<Staff, 'kind' | 'id'>): Dependents {
+  const all = records.list(apiKeyRecords)
+  const ids = new Set([id])
+  // A set's iterator also visits what is added meanwhile.
+  for (const grantor of ids)
+    for (const key of all) {
+      const isSpared = kind === 'person' && grantor === id && !mayGrant(key.role)
+      if (!isSpared && listGrantors(key).includes(grantor)) ids.add(key.id)
+    }
+  return {
+    keys: all.filter((key) => key.id !== id && ids.has(key.id)),
+    invited: records.list(personRecords).filter(({ invitation }) => invitation && ids.has(invitation.by)),
+  }
+}
+
+/** Revokes the keys, and cancels the invitations. */
+export function endAccess(batch: Batch, { keys, invited }: Dependents): void {
+  for (const { id, name } of keys) {
+    batch.delete(apiKeyUseRecords, id)
+    batch.delete(apiKeyRecords, name)
+  }
+  for (const { id } of invited) {
+    const person = batch.get(personRecords, id)
+    if (person !== undefined) batch.put(personRecords, { ...person, invitation: null })
+  }
+}
+
+/**
+ * Call it while a batch is built, so that a request that overlaps its caller's revocation leaves nothing.
+ * @throws `forbidden` if the staff member may no longer give access
+ */
+export function requireGrantor(records: RecordService, { kind, id, ends }: Staff): void {
+  if (kind === 'admin-token') return
+  const isCurrent =
+    kind === 'key'
+      ? records.list(apiKeyRecords).some((key) => key.id === id && mayGrant(key.role) && key.ends === ends)
+      : records.list(personRecords).some((person) => person.id === id && mayGrant(person.role))
+  if (!isCurrent) throw new SoukError('forbidden', 'your own access has changed in the meantime')
+}

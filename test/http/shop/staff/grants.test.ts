@@ -1,0 +1,85 @@
+/** What a credential made ends with it. */
+
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { createKey, hire, invite, staffPath } from '../../staff.ts'
+
+const listKeys = (app: TestNode): string[] => app.node.apiKeys.list().map(({ name }) => name)
+const openLink = async (app: TestNode, { token }: { token: string }) =>
+  (await new AdminClient(app).post('/admin/new-password', { token, password: 'short' })).status
+const [open, gone] = [400, 410]
+
+async function startWithChain() {
+  const { app } = await startShop()
+  const first = await createKey(app, 'first')
+  const second = await createKey(app, 'second', 'operator', first)
+  await createKey(app, 'third', 'reader', second)
+  await createKey(app, 'unrelated', 'reader')
+  const invited = await invite(app, 'Eve', 'owner', second)
+  expect(await openLink(app, invited)).toBe(open)
+  return { app, first, second, invited }
+}
+
+test.for([
+  { change: 'revocation', request: { method: 'DELETE' }, left: ['unrelated'] },
+  { change: 'demotion', request: { method: 'PUT', json: { role: 'reader' } }, left: ['first', 'unrelated'] },
+])('a key’s $change ends what it made or promoted, and its page says so', async ({ request, left }) => {
+  const { app, second, invited } = await startWithChain()
+  await createKey(app, 'promoted', 'reader')
+  await createKey(app, 'promoted', 'operator', second)
+  const { text } = await (await AdminClient.at(app)).get('/admin/keys/first')
+  expect(text).toMatch(/for second[^]*for third[^]*for promoted[^]*Invitation for Eve/)
+  await fetchFrom(app, '/api/admin/keys/first', { headers: asAdmin, ...request })
+  expect(listKeys(app)).toEqual(left)
+  expect(await openLink(app, invited)).toBe(gone)
+})
+
+test('an expiry that a key gets later holds for what it made', async () => {
+  const { app, invited } = await startWithChain()
+  const ends = '2999-01-01T00:00:00.000Z'
+  await fetchFrom(app, '/api/admin/keys/first', {
+    method: 'PUT',
+    headers: asAdmin,
+    json: { role: 'operator', ends },
+  })
+  expect(app.node.apiKeys.list().map((key) => key.ends)).toEqual([ends, ends, ends, null])
+  expect(await openLink(app, invited)).toBe(gone)
+})
+
+test('a request that overlaps its key’s revocation leaves nothing', async () => {
+  const { app } = await startWithChain()
+  const { apiKeys, people } = app.node
+  const staff = { ...apiKeys.list()[0]!, kind: 'key' } as const
+  await apiKeys.revoke('first')
+  const late = apiKeys.put({ name: 'late', role: 'reader', ends: null }, staff, {
+    deriveSecrets: () => ['x'],
+  })
+  await expect(late).rejects.toMatchObject({ code: 'forbidden' })
+  await expect(
+    people.invite({ name: 'Di', email: 'di@example.org', role: 'owner' }, staff),
+  ).rejects.toMatchObject({ code: 'forbidden' })
+})
+
+test('an owner’s operator keys end with them, unless another owner took them over', async () => {
+  const { app } = await startShop()
+  const [ada, bo] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
+  for (const [name, role] of Object.entries({ spare: 'operator', deploy: 'operator', till: 'packer' }))
+    await bo.client.post('/admin/keys', { name, role, key: name })
+  await ada.client.post('/admin/keys/deploy/adopt', {})
+  expect((await ada.client.get(`/admin/staff/${bo.id}`)).text).toContain('API key for spare')
+  await fetchFrom(app, `${staffPath}/${bo.id}`, {
+    method: 'PATCH',
+    headers: asAdmin,
+    json: { role: 'manager' },
+  })
+  expect(listKeys(app)).toEqual(['deploy', 'till'])
+})
+
+test('a new admin token ends the invitations of the old one, and leaves its keys', async () => {
+  const { app } = await startShop()
+  const [invited, headers] = [await invite(app, 'Eve', 'owner'), await createKey(app, 'erp')]
+  app.app.setAdminToken('another-token-of-the-administrator')
+  expect(await openLink(app, invited)).toBe(gone)
+  expect((await fetchFrom(app, staffPath, { headers })).status).toBe(200)
+})

@@ -1,0 +1,194 @@
+/** Idle sessions, their list, fresh logins, and what owners and the audit log learn. */
+
+import { expect, test, vi } from 'vitest'
+import { entriesPerDayMax } from '../../../../http/core/auth/access-log.ts'
+import { freshLoginMs, idleTimeoutsMs } from '../../../../http/core/auth/staff-sessions.ts'
+import { features } from '../../../../http/features.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
+import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import {
+  createKey,
+  hire,
+  isLoggedIn,
+  logIn,
+  password,
+  skip,
+  SoftwarePasskey,
+  staffPath,
+  toEmail,
+} from '../../staff.ts'
+
+const waitMs = 20_000
+const prompt = 'Confirm it’s you'
+
+/** Submits the prompt with the fields that it holds. */
+function answer(client: AdminClient, page: string, credentials: Record<string, string>) {
+  const [form = '', action = ''] = /<form[^>]*action="([^"]*confirming[^"]*)"[^]*?<\/form>/.exec(page) ?? []
+  const fields = readFormFields(form.replace('<form', '<form class="prompt"'), 'prompt')
+  return client.post(action, { ...fields, ...credentials })
+}
+
+async function listEntries(app: TestNode, type: string) {
+  const { items } = await app.node.audit.list({ type, limit: 200 })
+  return items.map(({ action, actor, subject, changes }) =>
+    [action, actor.name, subject, ...changes.map(({ after }) => after)].join('|'),
+  )
+}
+
+test('a session ends when idle, by role, and its use at one node counts at all', async () => {
+  const { app, apps } = await startShop({ nodes: 2 })
+  const other = apps[1]!
+  const [owner, packer] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
+  const pass = (ms: number) => apps.forEach((at) => skip(at, ms))
+  pass(idleTimeoutsMs.owner - freshLoginMs)
+  const write = vi.spyOn(app.node.records, 'write')
+  for (let count = 0; count < 5; count += 1) expect(await isLoggedIn(owner.client)).toBe(true)
+  expect(write).toHaveBeenCalledOnce()
+  await vi.waitFor(() => expect(other.node.sessionUses.list()).toHaveLength(1), waitMs)
+  pass(hourMs)
+  expect(await isLoggedIn(owner.client, other)).toBe(true)
+  pass(idleTimeoutsMs.owner)
+  const headers = owner.client.headers()
+  for (const at of apps) expect((await fetchFrom(at, '/admin/stock', { headers })).status).toBe(303)
+  expect(await isLoggedIn(packer.client)).toBe(true)
+  pass(idleTimeoutsMs.packer)
+  expect(await isLoggedIn(packer.client)).toBe(false)
+})
+
+test('people list and end their own sessions, and owners everybody’s', async () => {
+  const { app } = await startShop()
+  const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
+  const [{ client: phone }, operator] = [await logIn(app, 'Pat'), await AdminClient.at(app)]
+  for (const client of [ada.client, pat.client, phone, operator]) await isLoggedIn(client)
+  await vi.waitFor(() => expect(app.node.sessionUses.list()).toHaveLength(4), waitMs)
+  const listIds = async (client: AdminClient, path: string) =>
+    [...(await client.get(path)).text.matchAll(/name="id" value="([\w-]{36})"/g)].map(([, id]) => id!)
+  const [own, all] = [
+    await listIds(pat.client, '/admin/profile'),
+    await listIds(operator, '/admin/staff/sessions'),
+  ]
+  expect(own).toHaveLength(1)
+  expect(all).toHaveLength(3)
+  const foreign = app.node.sessionUses.list().find(({ claims }) => claims.includes(ada.id))!
+  for (const id of [foreign.id, ...own]) await pat.client.post('/admin/profile/end-session', { id })
+  expect(await isLoggedIn(phone)).toBe(false)
+  expect(await listIds(ada.client, '/admin/staff/sessions')).toHaveLength(2)
+  await ada.client.post('/admin/staff/sessions', { id: 'others' })
+  for (const client of [pat.client, operator]) expect(await isLoggedIn(client)).toBe(false)
+  expect(await isLoggedIn(ada.client)).toBe(true)
+})
+
+test('every sensitive page asks an old login to confirm, and the typed form then takes effect', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Ada', 'owner')
+  const [stolen, operator] = [client.headers(), await AdminClient.at(app)]
+  skip(app, freshLoginMs)
+  const pages = features
+    .flatMap(({ routes }) => routes)
+    .filter((route) => route.isSensitive && !('tag' in route))
+  for (const { path } of pages)
+    expect((await client.post(path.replace(/:\w+/g, 'x'), {})).text, path).toContain(prompt)
+
+  const typed = { name: "Bo O'Neil", email: toEmail('Bo'), role: 'owner' }
+  const asked = await client.post('/admin/staff/new', typed)
+  const again = await answer(client, asked.text, { secret: 'wrong' })
+  expect(again.status).toBe(401)
+  expect(app.node.people.list()).toHaveLength(1)
+  expect((await answer(client, again.text, { secret: password })).status).toBe(200)
+  expect(app.node.people.list()[1]).toMatchObject(typed)
+  const key = { name: 'till', role: 'reader', key: 'k' }
+  expect((await client.post('/admin/keys', key)).text).toContain('souk_')
+  const request = { headers: stolen, body: '', type: 'application/x-www-form-urlencoded' }
+  expect((await fetchFrom(app, '/admin/keys', request)).text).toContain(prompt)
+  skip(app, freshLoginMs)
+  expect((await client.post('/admin/keys', key)).text).toContain(prompt)
+
+  const { text } = await operator.post('/admin/keys/till/revoke', {})
+  const { authorization } = await createKey(app, 'other', 'reader')
+  expect((await answer(operator, text, { secret: authorization.slice('Bearer '.length) })).status).toBe(401)
+  expect((await answer(operator, text, { secret: adminToken })).status).toBe(303)
+})
+
+test('whoever has a passkey confirms with it, and required passkeys keep keys out of the pages', async () => {
+  const { app } = await startShop({ http: { publicUrl: SoftwarePasskey.origin } })
+  const [{ client }, passkey] = [await hire(app, 'Ada', 'owner'), new SoftwarePasskey()]
+  await passkey.enroll(client)
+  const [headers, byKey] = [await createKey(app, 'erp'), new AdminClient(app)]
+  const token = headers.authorization.slice('Bearer '.length)
+  await byKey.post('/admin/login', { token })
+  skip(app, freshLoginMs)
+  const { text } = await client.post('/admin/staff/passkeys', { required: 'true' })
+  expect((await answer(client, text, { secret: password })).status).toBe(401)
+  expect(await isLoggedIn(byKey)).toBe(true)
+  expect((await answer(client, text, { credential: await passkey.assert(client) })).status).toBe(303)
+  expect(await isLoggedIn(byKey)).toBe(false)
+  expect((await byKey.post('/admin/login', { token })).status).toBe(403)
+  expect((await fetchFrom(app, staffPath, { headers })).status).toBe(200)
+  expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
+})
+
+test('all owners are told of each sensitive change, also the one whom it removes', async () => {
+  const { app } = await startShop()
+  const [, bo] = [
+    await hire(app, 'Ada', 'owner'),
+    await hire(app, 'Bo', 'owner'),
+    await hire(app, 'Pat', 'packer'),
+  ]
+  const headers = await createKey(app, 'erp')
+  vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
+  const sent = vi.spyOn(app.node.mail, 'sendOnce').mockResolvedValue(true)
+  const { bankTransfer, onDelivery } = app.node.payments.settings().value
+  const json = { onDelivery, bankTransfer: { ...bankTransfer, instructions: 'IBAN LT12' } }
+  for (const body of [json, json, { onDelivery: 7 }])
+    await fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers, json: body })
+  await fetchFrom(app, `${staffPath}/${bo.id}`, { method: 'DELETE', headers: asAdmin })
+  await fetchFrom(app, '/api/admin/cluster/join-tokens', { headers, json: {} })
+  await fetchFrom(app, '/api/admin/webhooks/erp', {
+    method: 'PUT',
+    headers,
+    json: { url: 'https://erp.example/s3cret' },
+  })
+  const mail = (name: string, text: RegExp) => ({ to: toEmail(name), text: expect.stringMatching(text) })
+  await vi.waitFor(
+    () =>
+      expect(sent.mock.calls.map(([one]) => one)).toMatchObject([
+        ...['Ada', 'Bo'].map((name) => mail(name, /erp \(API key\)[^]*LT12/)),
+        ...['Ada', 'Bo'].map((name) => mail(name, /Staff Bo: deleted/)),
+        mail('Ada', /join-token|Join token/),
+        mail('Ada', /Webhook erp: created/),
+      ]),
+    waitMs,
+  )
+  expect(JSON.stringify(sent.mock.calls)).not.toContain('s3cret')
+})
+
+test('logins, failures and refusals are recorded with their address, within a limit', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Pat', 'packer')
+  const headers = await createKey(app, 'till', 'reader')
+  const from = '203.0.113.7'
+  for (let count = 0; count < 3; count += 1) await fetchFrom(app, staffPath, { headers, from })
+  await client.get('/admin/keys')
+  const type = 'application/x-www-form-urlencoded'
+  for (let host = 0; host < 2 * entriesPerDayMax['login.failed']; host += 1)
+    await fetchFrom(app, '/admin/login', { body: `token=guess${host}`, type, from: `198.51.100.${host}` })
+  await fetchFrom(app, '/admin/login/password', {
+    body: `email=${toEmail('Pat')}&password=guess`,
+    type,
+    from,
+  })
+  await vi.waitFor(
+    async () =>
+      expect(await listEntries(app, 'login')).toContain(`login.failed|anonymous|Pat|${from}|password`),
+    waitMs,
+  )
+  const logins = await listEntries(app, 'login')
+  expect(logins.filter((entry) => entry.endsWith('|token'))).toHaveLength(entriesPerDayMax['login.failed'])
+  expect(logins.at(-1)).toMatch(/^login.succeeded\|Pat\|\|.+\|password$/)
+  expect(logins.join()).not.toContain('guess')
+  expect(await listEntries(app, 'request')).toEqual([
+    expect.stringContaining('request.refused|Pat|GET /admin/keys|'),
+    `request.refused|till|GET ${staffPath}|${from}`,
+  ])
+})

@@ -35,11 +35,11 @@ export async function createKey(app: TestNode, name: string, role = 'operator', 
   return { authorization: `Bearer ${String(json['key'])}` }
 }
 
-/** Advances a node's cluster time and its calendar. */
+/** Advances a node's cluster time and its calendar, and stops them there. */
 export function skip({ node: { clusterTime } }: TestNode, ms: number): void {
   for (const clock of ['nowMs', 'calendarMs'] as const) {
-    const read = clusterTime[clock].bind(clusterTime)
-    clusterTime[clock] = () => read() + ms
+    const atMs = clusterTime[clock]() + ms
+    clusterTime[clock] = () => atMs
   }
 }
 

@@ -9,7 +9,8 @@ const refusal = 'this password is too easy to guess; choose another one'
 
 /**
  * Checks a new password against zxcvbn's list of leaked passwords, and against `names`, such as that of the
- * shop. Case, a short suffix without letters, and repetition make no difference. The first call loads the list.
+ * shop. Case, a short suffix without letters, and repetition make no difference. The first call loads the
+ * list.
  * @throws `invalid-request` for the field `password`
  */
 export async function requireUncommon(password: string, names: readonly string[]): Promise<void> {

@@ -17,8 +17,8 @@ const linesMax = 100
 const getOutbox = defineService(() => ({ waiting: 0, last: Promise.resolve() }))
 
 /**
- * E-mails `lines` to all owners in the background, and to the owners among `peopleBefore`. `by` names who made
- * the change. A failure is logged.
+ * E-mails `lines` to all owners in the background, and to the owners among `peopleBefore`. `by` names who
+ * made the change. A failure is logged.
  */
 export function tellOwners(
   { shop, context }: AppRequest,
@@ -26,7 +26,8 @@ export function tellOwners(
   lines: readonly string[],
   peopleBefore: readonly Person[] = [],
 ): void {
-  if (!shop.node.mail.isConfigured()) return
+  if (!shop.node.mail.isConfigured())
+    return shop.logger.info({ by }, 'the owners are not told of a change, because this node sends no e-mail')
   const outbox = getOutbox(shop)
   if (outbox.waiting >= waitingMax)
     return shop.logger.warn({ by }, 'too many changes wait to be sent to owners')

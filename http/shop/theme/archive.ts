@@ -14,6 +14,7 @@ import { applyFields, type ThemeFields } from '../../../node/util/theme/theme.ts
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
 import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { checkChanges } from '../../core/ui/theme/checks.ts'
@@ -139,6 +140,7 @@ export async function importTheme(
   const { shop, staff } = visit
   if (withSnippets && !hasPermission(staff, 'system'))
     throw new SoukError('forbidden', 'only an owner may import snippets')
+  if (withSnippets && !dryRun) requireFreshLogin(visit)
   const files = await unzip(bytes)
   const { brand, fields } = parseThemeFiles(files)
   const snippets = readSnippets(shop, files)

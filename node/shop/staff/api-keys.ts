@@ -168,11 +168,11 @@ export class ApiKeys {
    * @throws `not-found`, or `forbidden` if `by` is a key
    */
   async adopt(name: string, by: Staff): Promise<void> {
-    if (by.kind === 'key') throw new SoukError('forbidden', 'only an owner or the admin token can do this')
     await this.#records.write((batch) => {
       requireGrantor(this.#records, by)
       const key = batch.get(apiKeyRecords, name)
       if (key === undefined) throw new SoukError('not-found', 'there is no such API key')
+      if (by.kind === 'key') throw new SoukError('forbidden', 'only an owner or the admin token can do this')
       const byPerson = by.kind === 'person' ? by.id : undefined
       batch.put(apiKeyRecords, { ...key, by: by.name, byPerson, grantedBy: undefined })
     })

@@ -151,15 +151,19 @@ test('the log opens after every kind of command that it records, and names who s
 
 test('it opens with entries that have no author, or exceed the limits of input', async () => {
   const app = await mailingShop()
+  const clerk = await AdminClient.at(app)
+  await expect
+    .poll(async () => (await app.node.audit.list({ type: 'login', limit: 1 })).items)
+    .toHaveLength(1)
   const entry = { at: '2026-01-01T00:00:00.000Z', action: 'redirect.imported', subject: '', changes: [] }
   app.host.stores.shop.transaction(({ audit }) => {
     audit.append({ ...entry, actor: { kind: 'job' } as never })
     audit.append({ ...entry, actor: { kind: 'key', name: 'x'.repeat(101) }, subject: '\0' })
   })
-  const [long, nameless] = await openLog(app, await AdminClient.at(app))
+  const [long, nameless] = await openLog(app, clerk)
   expect(long?.actor.name).toHaveLength(101)
   expect(nameless?.actor).toEqual({ kind: 'job', name: 'unknown' })
-  expect((await app.node.audit.list({ q: 'unknown', limit: 9 })).items).toHaveLength(1)
+  expect((await app.node.audit.list({ q: 'unknown', type: 'redirect', limit: 9 })).items).toHaveLength(1)
 })
 
 test('large entries are read in parts that fit into a response between nodes', async () => {

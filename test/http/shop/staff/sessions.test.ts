@@ -110,6 +110,27 @@ test('every sensitive page asks an old login to confirm, and the typed form then
   expect((await answer(operator, text, { secret: adminToken })).status).toBe(303)
 })
 
+test('a handler can ask for a fresh login because of its body, as the import of snippets does', async () => {
+  const { app } = await startShop()
+  const client = await AdminClient.at(app)
+  const upload = async (snippets: string): Promise<string> => {
+    const body = new FormData()
+    body.set('file', new File(['no archive'], 'theme.zip'))
+    body.set('snippets', snippets)
+    const request = new Request(`${app.url}/admin/theme/file`, {
+      method: 'POST',
+      headers: client.headers(),
+      body,
+    })
+    return await (await app.app.fetch(request, {})).text()
+  }
+  skip(app, freshLoginMs)
+  expect(await upload('')).not.toContain(prompt)
+  const { headers } = await answer(client, await upload('true'), { secret: adminToken })
+  expect(headers.get('location')).toBe('/admin/theme/file')
+  expect(await upload('true')).not.toContain(prompt)
+})
+
 test('whoever has a passkey confirms with it, and required passkeys keep keys out of the pages', async () => {
   const { app } = await startShop({ http: { publicUrl: SoftwarePasskey.origin } })
   const [{ client }, passkey] = [await hire(app, 'Ada', 'owner'), new SoftwarePasskey()]
@@ -143,7 +164,7 @@ test('all owners are told of each sensitive change, also the one whom it removes
   for (const body of [json, json, { onDelivery: 7 }])
     await fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers, json: body })
   await fetchFrom(app, `${staffPath}/${bo.id}`, { method: 'DELETE', headers: asAdmin })
-  await fetchFrom(app, '/api/admin/cluster/join-tokens', { headers, json: {} })
+  await fetchFrom(app, '/api/admin/cluster/join-tokens', { headers, json: { ttlSeconds: 60 } })
   await fetchFrom(app, '/api/admin/webhooks/erp', {
     method: 'PUT',
     headers,

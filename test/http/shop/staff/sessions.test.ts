@@ -87,8 +87,10 @@ test('every sensitive page asks an old login to confirm, and the typed form then
   const pages = features
     .flatMap(({ routes }) => routes)
     .filter((route) => route.isSensitive && !('tag' in route))
-  for (const { path } of pages)
-    expect((await client.post(path.replace(/:\w+/g, 'x'), {})).text, path).toContain(prompt)
+  for (const { path } of pages) {
+    const { text: page } = await client.post(path.replace(/:\w+/g, 'x'), {})
+    expect({ path, isAsked: page.includes(prompt) }).toEqual({ path, isAsked: true })
+  }
 
   const typed = { name: "Bo O'Neil", email: toEmail('Bo'), role: 'owner' }
   const asked = await client.post('/admin/staff/new', typed)

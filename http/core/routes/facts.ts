@@ -24,6 +24,11 @@ export type RouteFacts = {
   readonly isDeferrable?: boolean
   /** Whether a link opens the page with a secret in `?token=`. The handler gets it from `readLink`. */
   readonly hasLinkToken?: boolean
+  /**
+   * Whether a staff route gives lasting access, or redirects money or data. A page then needs a fresh login,
+   * all owners are told of the change, and an API key can't make it until a restored staff list is confirmed.
+   */
+  readonly isSensitive?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }

@@ -38,9 +38,9 @@ export const brandRoutes = singletonEndpoints('/api/admin/shop', {
   body: brandBody,
   response: brandSchema,
   read: ({ node }) => node.settings.read(brandSetting),
-  write: async ({ shop, staff, body }, ifMatch) => {
-    const { settings } = shop.node
-    await writeBrand(settings, staff, checkBrand(body), ifMatch ?? settings.read(brandSetting).revision)
+  write: async (request, ifMatch) => {
+    const { settings } = request.shop.node
+    await writeBrand(request, checkBrand(request.body), ifMatch ?? settings.read(brandSetting).revision)
     return settings.read(brandSetting)
   },
 })

@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { NodeApi } from '../../../node/api.ts'
 import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
@@ -12,6 +11,8 @@ import { withValues } from '../../../node/util/message.ts'
 import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -77,15 +78,25 @@ export function allowPaymentTexts(staff: Staff, keys: readonly string[]): void {
 }
 
 /**
+ * Like `allowPaymentTexts`, for a change that shoppers see at once. It also needs a fresh login, and all owners
+ * are told of it.
+ */
+export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]): void {
+  allowPaymentTexts(visit.staff, keys)
+  if (keys.length > 0) requireFreshLogin(visit)
+}
+
+/**
  * Stores the merchant's brand.
  * @throws `forbidden`, `invalid-request` for a dark logo without a logo, and like `settings.write`
  */
 export async function writeBrand(
-  settings: NodeApi['settings'],
-  staff: Staff,
+  visit: AdminVisit,
   brand: Brand,
   revision: number,
 ): Promise<void> {
+  const { staff } = visit
+  const { settings } = visit.shop.node
   const current = settings.read(brandSetting)
   // The comparisons must be with the revision that the write replaces.
   if (
@@ -97,7 +108,7 @@ export async function writeBrand(
       revision: current.revision,
     })
   if (!hasPermission(staff, 'settings:write')) requireSameRestricted(current.value, brand)
-  allowPaymentTexts(staff, listChangedPaymentTexts(current.value.texts, brand.texts))
+  allowLivePaymentTexts(visit, listChangedPaymentTexts(current.value.texts, brand.texts))
   requireValid(listLogoErrors(brand, current.value))
   if (
     brand.darkLogo !== undefined &&

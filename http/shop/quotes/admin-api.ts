@@ -229,10 +229,10 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   body: settingsBody,
   response: checkoutSettingsResponse,
   read: ({ node }) => node.quotes.settings(),
-  write: async ({ shop, staff, body }, ifMatch) => {
+  write: async ({ shop, context, staff, body }, ifMatch) => {
     const current = shop.node.quotes.settings().value
     const value = prepareSettings({ ...body, postalRates: current.postalRates })
-    allowSellerNote(staff, current, value)
+    allowSellerNote({ shop, context, staff }, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
     // The stored settings differ if a tax rate was due.
     const stored = shop.node.quotes.settings()

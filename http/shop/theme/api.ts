@@ -85,14 +85,14 @@ export const themeRoutes = [
     ...replaceSpec,
     summary: 'Discard the unpublished changes that your role may make',
     responses: { 204: 'Discarded' },
-    handler: ({ shop, staff, context }) => discardDraft(shop, staff, readIfMatch(context)),
+    handler: ({ shop, staff, context }) => discardDraft({ shop, context, staff }, readIfMatch(context)),
   }),
   administrator('catalog:write').post(`${path}/publish`, {
     ...replaceSpec,
     summary: 'Publish the changes that your role may make. If-Match takes the ETag of the draft',
     responses: { 200: draftResponse },
     handler: async ({ shop, staff, context }) => {
-      await publishDraft(shop, staff, readIfMatch(context))
+      await publishDraft({ shop, context, staff }, readIfMatch(context))
       return toDraftResult(shop)
     },
   }),

@@ -6,7 +6,8 @@ import { applyFields, type Theme, type ThemeField, type ThemeFields } from '../.
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listTextErrors } from '../../core/ui/theme/checks.ts'
-import { allowPaymentTexts } from '../content/permissions.ts'
+import { allowPaymentTexts, allowLivePaymentTexts } from '../content/permissions.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([
@@ -74,14 +75,15 @@ export async function replaceInDraft<Name extends ThemeField>(
  * Shows shoppers the changes that `staff` may make.
  * @throws like `ThemeService.publishDraft`
  */
-export async function publishDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
-  await shop.node.themes.publishDraft(toEditor(staff), revision)
+export async function publishDraft(visit: AdminVisit, revision: number | null): Promise<void> {
+  const allow = (keys: readonly string[]): void => allowLivePaymentTexts(visit, keys)
+  await visit.shop.node.themes.publishDraft({ ...toEditor(visit.staff), allowPaymentTexts: allow }, revision)
 }
 
 /**
  * Drops the changes that `staff` may make.
  * @throws like `ThemeService.discardDraft`
  */
-export async function discardDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
+export async function discardDraft({ shop, staff }: AdminVisit, revision: number | null): Promise<void> {
   await shop.node.themes.discardDraft(toEditor(staff), revision)
 }

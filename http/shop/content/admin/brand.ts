@@ -209,7 +209,7 @@ export const brandPages = editPages({
     const { accent = '', paper = '', texts = {} } = stored
     const edited = toOverrides(shop, { ...values, accent, paper, texts })
     const brand = isLimited(staff) ? { ...pickRestricted(stored), ...edited } : edited
-    return writeBrand(shop.node.settings, staff, brand, revision)
+    return writeBrand(submit, brand, revision)
   },
   layout: ({ name, description, locale, logo, darkLogo, favicon, footer }, visit) => {
     const limits = t(

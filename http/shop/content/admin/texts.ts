@@ -114,7 +114,7 @@ export const textPages = editPages({
     return { texts: input.group(Object.fromEntries(parts)) }
   },
   save: (values, submit) => {
-    const { shop, staff, revision } = submit
+    const { shop, revision } = submit
     const { texts: stored = {}, ...brand } = shop.node.settings.read(brandSetting).value
     const shown = new Set(findTexts(submit).map(({ key }) => key))
     const texts = [
@@ -122,7 +122,7 @@ export const textPages = editPages({
       ...Object.entries(values.texts).filter(([, text]) => text !== undefined),
     ]
     const edited = checkBrand(texts.length === 0 ? brand : { ...brand, texts: Object.fromEntries(texts) })
-    return writeBrand(shop.node.settings, staff, edited, revision)
+    return writeBrand(submit, edited, revision)
   },
   next: (_, submit) => path + toQueryString({ ...readQuery(submit), done: 'saved' }),
   layout: ({ texts }, visit) => {

@@ -6,11 +6,12 @@ import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-set
 import { SoukError } from '../../../../node/util/errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import { onlyOwners } from '../../../../node/util/theme/payment-texts.ts'
-import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
+import { requireFreshLogin } from '../../../core/routes/fresh-login.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]
@@ -57,12 +58,13 @@ export function storeRate<List extends RateList>(
 
 /**
  * Checks that only an owner writes the note at the foot of invoices, where sellers give their bank details.
- * @throws `forbidden`
+ * @throws `forbidden`, and like `requireFreshLogin`
  */
-export function allowSellerNote(staff: Staff, before: CheckoutSettings, after: CheckoutSettings): void {
+export function allowSellerNote(visit: AdminVisit, before: CheckoutSettings, after: CheckoutSettings): void {
   const note = after.seller?.note ?? ''
-  if (note !== '' && note !== before.seller?.note && !hasPermission(staff, 'system'))
-    throw onlyOwners(['seller.note'])
+  if (note === '' || note === before.seller?.note) return
+  if (!hasPermission(visit.staff, 'system')) throw onlyOwners(['seller.note'])
+  requireFreshLogin(visit)
 }
 
 /**
@@ -70,14 +72,14 @@ export function allowSellerNote(staff: Staff, before: CheckoutSettings, after: C
  * @throws `invalid-request`, `precondition-failed`, `forbidden`
  */
 export async function replacePart<Part extends object>(
-  { shop, staff, revision }: AdminVisit & { readonly revision: number },
+  { shop, context, staff, revision }: AdminVisit & { readonly revision: number },
   pick: (settings: CheckoutSettings) => Part,
   part: NoInfer<Part>,
 ): Promise<void> {
   await shop.node.quotes.update((settings) => {
     const next = prepareSettings({ ...settings, ...part })
     requireRevision(pick(settings), pick(next), revision)
-    allowSellerNote(staff, settings, next)
+    allowSellerNote({ shop, context, staff }, settings, next)
     return next
   })
 }

@@ -142,7 +142,7 @@ function draftAction(name: string, done: keyof typeof notices, act: typeof publi
     const back = Object.hasOwn(tabTitles, tab) ? (tab as Tab) : '/admin/theme'
     return await attempt(
       async () => {
-        await act(visit.shop, visit.staff, /^\d{1,15}$/.test(revision) ? Number(revision) : 0)
+        await act(visit, /^\d{1,15}$/.test(revision) ? Number(revision) : 0)
         return seeOther(visit.shop, `${back}?done=${done}`)
       },
       (message) => editorView(visit, back, message),

@@ -38,10 +38,14 @@ const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number 
 
 /**
  * It has no version, so every request for a cached page passes `prepareTiles`, and then compares the images.
+ * It finds the collection by its handle, because a node may parse an unchanged record again.
  */
 const readTileImage = trackReads({
   version: () => null,
-  read: (collection: Collection) => knownTiles.get(collection)?.src,
+  read: ({ node, handle }: { readonly node: SharedContext['node']; readonly handle: string }) => {
+    const collection = node.collections.find(handle)
+    return collection === null ? undefined : knownTiles.get(collection)?.src
+  },
 })
 
 function isTileCurrent({ catalog }: SharedContext['node'], collection: Collection): boolean {
@@ -60,7 +64,7 @@ function loadTile({ catalog, search }: SharedContext['node'], collection: Collec
 function getTile(node: SharedContext['node'], collection: Collection): Tile {
   if (collection.image !== null) return { collection, src: collection.image.src }
   if (!knownTiles.has(collection)) loadTile(node, collection)
-  return { collection, src: readTileImage(collection) }
+  return { collection, src: readTileImage({ node, handle: collection.handle }) }
 }
 
 /**

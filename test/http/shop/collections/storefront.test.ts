@@ -118,6 +118,17 @@ test('the collection list shows first products’ images, looked up again only a
   expect(await page(app, '/collections')).toContain('new.jpg')
 })
 
+test('the cached list of collections follows an image after its record was parsed again', async () => {
+  const { app } = await stockedShop()
+  await put(app, 'collections/a', { title: 'a', products: ['shirt'] })
+  expect(await page(app, '/collections')).toContain('shirt.jpg')
+  const parsed = app.node.collections.find('a')
+  for (let at = 0; at < 100; at += 1) app.node.collections.find(String(at).padEnd(100_000))
+  expect(app.node.collections.find('a')).not.toBe(parsed)
+  await put(app, 'products/shirt', { ...shirt, images: [{ src: 'https://images.example/new.jpg', alt: '' }] })
+  expect(await page(app, '/collections')).toContain('new.jpg')
+})
+
 test('while the catalog keeps changing, the list of collections scans it only once for each', async () => {
   const { app } = await stockedShop()
   const { catalog, search } = app.node

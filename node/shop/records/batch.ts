@@ -57,6 +57,7 @@ export class Batch {
   readonly #context: BatchContext
   readonly #conditions = new Map<string, Condition>()
   readonly #pending = new Map<string, Pending>()
+  #newestRead = 0
 
   constructor(context: BatchContext) {
     this.#context = context
@@ -133,8 +134,14 @@ export class Batch {
     if (isChanged && revision !== null && revision !== current) throw stale(current)
   }
 
+  /** The newest revision that was read while the batch was built, or 0. */
+  get newestRead(): number {
+    return this.#newestRead
+  }
+
   /** Makes the batch depend on a revision. Every read while the batch is being built calls it. */
-  require(condition: Condition): void {
+  require(condition: Condition, readRevision = 0): void {
+    this.#newestRead = Math.max(this.#newestRead, readRevision)
     const { kind, id } = condition
     this.#conditions.set(id === undefined ? kind : `${kind}/${id}`, condition)
   }

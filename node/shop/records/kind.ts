@@ -34,7 +34,7 @@ export type RecordKind<Value, Summary = unknown> = Codec<Value> & {
   readonly countMax: number
 }
 
-/** A value and its revision, which is the log index of its last change. */
+/** A value and its revision: the log index of its last change, or of a later rename of a product in it. */
 export type Stored<Value> = { readonly value: Value; readonly revision: number }
 
 type Field<Value> = keyof Value & string

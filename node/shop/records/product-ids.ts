@@ -4,32 +4,39 @@
  */
 
 import type { LogIndex } from '../../util/ids.ts'
+import type { Stored } from './kind.ts'
 import type { RecordsTable } from './records-table.ts'
 
 /** The kind with the ids of renamed handles. The dot keeps `records.write` from changing it. */
 export const productIdsKind = 'products.ids'
 const productHandlesKind = 'products.handles'
 
-function lookUp(table: RecordsTable, kind: string, key: string): string {
-  const json = table.kindRevision(kind) === 0 ? null : table.getJson(kind, key)
-  return json === null ? key : (JSON.parse(json) as string)
+function lookUp(table: RecordsTable, kind: string, key: string): Stored<string> {
+  const row = table.kindRevision(kind) === 0 ? null : table.get(kind, key)
+  return { value: row === null ? key : (JSON.parse(row.json) as string), revision: row?.revision ?? 0 }
 }
 
 /** Returns the id of the product with a handle. */
 export function toProductId(table: RecordsTable, handle: string): string {
-  return lookUp(table, productIdsKind, handle)
+  return lookUp(table, productIdsKind, handle).value
 }
 
-/** Returns the current handle of the product with an id. */
-export function toProductHandle(table: RecordsTable, id: string): string {
+/** Returns the current handle of the product with an id, and the log index of its last rename or 0. */
+export function findProductHandle(table: RecordsTable, id: string): Stored<string> {
   return lookUp(table, productHandlesKind, id)
 }
 
-/** Lets a product keep its id under a new handle, in a command. It changes four rows. */
+/**
+ * Lets a product keep its id under a new handle, in a command. It changes four rows. A product that no record
+ * names instead takes the place of a deleted one with that handle.
+ */
 export function keepProductId(table: RecordsTable, from: string, to: string, index: LogIndex): void {
+  const [own, other] = [toProductId(table, from), toProductId(table, to)]
+  const isReplacement = table.isNamed(other) && !table.isNamed(own)
+  // Unchanged ids are written too, so that a concurrent write that names the old handle runs again.
   const pairs = [
-    [to, toProductId(table, from)],
-    [from, toProductId(table, to)],
+    [to, isReplacement ? other : own],
+    [from, isReplacement ? own : other],
   ] as const
   for (const [handle, id] of pairs) {
     table.set({ kind: productIdsKind, id: handle, json: JSON.stringify(id) }, index)

@@ -80,6 +80,12 @@ export class RecordsTable {
     return this.#connection.all<{ id: string }>(sql, productId, kind).map(({ id }) => id)
   }
 
+  /** Returns whether a record of any kind names a product. */
+  isNamed(productId: string): boolean {
+    const sql = 'SELECT 1 FROM record_products WHERE product = ? LIMIT 1'
+    return this.#connection.numbers(sql, productId).length > 0
+  }
+
   /** Returns the log index of a kind's last change, which may be a deletion, or 0. */
   kindRevision(kind: string): LogIndex {
     const sql = 'SELECT coalesce(max(revision), 0) FROM records WHERE kind = ?'

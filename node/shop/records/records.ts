@@ -125,19 +125,19 @@ export class RecordService {
    */
   async write<Result>(build: (batch: Batch) => Result): Promise<Stored<Result>> {
     const { log } = this.#core
-    const { value: first, body: firstBody } = await this.#buildCurrent(build)
-    for (let attempt = 1, value = first, body = firstBody; ; attempt += 1) {
+    let built = await this.#buildCurrent(build)
+    for (let attempt = 1; ; attempt += 1) {
+      const { value, body, newestRead } = built
       try {
         const index = await log.submit(writeRecords, body)
-        if (body.changes.length === 0)
-          return { value, revision: Math.max(0, ...body.conditions.map(({ revision }) => revision)) }
+        if (body.changes.length === 0) return { value, revision: newestRead }
         await this.waitForRevision(index)
         return { value, revision: index }
       } catch (error) {
         const revision = isSoukError(error) && error.code === 'precondition-failed' && error.data['revision']
         if (typeof revision !== 'number' || attempt === attemptsMax) throw error
         await this.waitForRevision(revision)
-        ;({ value, body } = this.#build(build))
+        built = this.#build(build)
       }
     }
   }
@@ -155,7 +155,7 @@ export class RecordService {
     }
   }
 
-  #build<Result>(build: (batch: Batch) => Result): { value: Result; body: RecordsWrite } {
+  #build<Result>(build: (batch: Batch) => Result): { value: Result; body: RecordsWrite; newestRead: number } {
     const batch = new Batch({
       table: this.#core.stores.shop.records,
       getReplica: (codec) => this.#getReplica(codec),
@@ -164,7 +164,7 @@ export class RecordService {
     const outer = this.#batch
     this.#batch = batch
     try {
-      return { value: build(batch), body: batch.toCommand() }
+      return { value: build(batch), body: batch.toCommand(), newestRead: batch.newestRead }
     } finally {
       this.#batch = outer
     }
@@ -205,7 +205,7 @@ export class RecordService {
       table: this.#core.stores.shop.records,
       logger: this.#core.logger,
       version: () => this.#version,
-      onRead: (condition) => this.#batch?.require(condition),
+      onRead: (condition, revision) => this.#batch?.require(condition, revision),
     })
     this.#replicas.set(codec, replica as Replica<unknown>)
     return replica

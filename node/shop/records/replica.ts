@@ -4,7 +4,8 @@ import { LruMap } from '../../util/lru.ts'
 import { trackReads } from '../../util/read-set.ts'
 import type { Condition } from './commands.ts'
 import type { Codec, Stored } from './kind.ts'
-import { productIdsKind, toProductHandle, toProductId } from './product-ids.ts'
+import type { RecordRow } from './messages.ts'
+import { findProductHandle, productIdsKind, toProductId } from './product-ids.ts'
 import { parseReadable } from './readable.ts'
 import type { RecordsTable } from './records-table.ts'
 
@@ -13,10 +14,12 @@ const cacheLengthMax = 8_000_000
 
 /** A row as this release reads it. `value` is undefined if the row is absent or invalid. */
 export type Entry<Value> = Stored<Value | undefined> & {
+  /** The log index of the row's last change. `revision` is newer if a product in it was renamed since. */
+  readonly rowRevision: number
   /** The revision of the product ids with which its handles were resolved. */
   readonly idsRevision: number
 }
-const absent: Entry<never> = { value: undefined, revision: 0, idsRevision: 0 }
+const absent: Entry<never> = { value: undefined, revision: 0, rowRevision: 0, idsRevision: 0 }
 
 /** What a replica needs. */
 export type ReplicaContext = {
@@ -24,8 +27,8 @@ export type ReplicaContext = {
   readonly logger: Logger
   /** Returns a number that changes whenever the table may have. */
   readonly version: () => number
-  /** Is told of each revision that is read. */
-  readonly onRead: (condition: Condition) => void
+  /** Is told of each read: what a write must require of the table, and the revision that the reader saw. */
+  readonly onRead: (condition: Condition, revision: number) => void
 }
 
 /** Reads one kind from this node's table. It parses a row once per revision, and tracks reads for caches. */
@@ -46,7 +49,7 @@ export class Replica<Value> {
     this.#readEntry = trackReads({
       version,
       read: (id: string) => this.#find(id),
-      fingerprint: ({ revision, idsRevision }) => `${revision} ${idsRevision}`,
+      fingerprint: ({ revision }) => revision,
     })
     this.#readRevision = trackReads({ version, read: () => table.kindRevision(codec.kind) })
     this.#readNaming = trackReads({
@@ -58,13 +61,13 @@ export class Replica<Value> {
 
   read(id: string): Entry<Value> {
     const entry = this.#readEntry(id)
-    this.#context.onRead({ kind: this.#codec.kind, id, revision: entry.revision })
+    this.#context.onRead({ kind: this.#codec.kind, id, revision: entry.rowRevision }, entry.revision)
     return entry
   }
 
   revision(): number {
     const revision = this.#readRevision()
-    this.#context.onRead({ kind: this.#codec.kind, revision })
+    this.#context.onRead({ kind: this.#codec.kind, revision }, revision)
     return revision
   }
 
@@ -99,9 +102,9 @@ export class Replica<Value> {
     const known = this.#entries.get(id)
     if (known?.version === version) return known.entry
     const { kind, mapProducts } = this.#codec
-    const revision = table.getHead(kind, id)?.revision ?? 0
+    const rowRevision = table.getHead(kind, id)?.revision ?? 0
     const idsRevision = mapProducts === undefined ? 0 : table.kindRevision(productIdsKind)
-    if (known?.entry.revision === revision && known.entry.idsRevision === idsRevision) {
+    if (known?.entry.rowRevision === rowRevision && known.entry.idsRevision === idsRevision) {
       known.version = version
       return known.entry
     }
@@ -111,21 +114,29 @@ export class Replica<Value> {
       this.#entries.set(id, { entry: absent, version }, 1_000 + id.length)
       return absent
     }
-    const value = this.#decode(id, row)
+    const { value, revision } = this.#decode(id, row)
     // What is derived from a value stays valid when a product that it does not name is renamed.
     const isSame = known !== undefined && JSON.stringify(known.entry.value) === JSON.stringify(value)
-    const entry = { value: isSame ? known.entry.value : value, revision, idsRevision }
+    const entry = { value: isSame ? known.entry.value : value, revision, rowRevision, idsRevision }
     this.#entries.set(id, { entry, version }, 1_000 + row.json.length + row.details.length)
     return entry
   }
 
-  #decode(id: string, { json, details }: { json: string; details: string }): Value | undefined {
+  #decode(id: string, row: Pick<RecordRow, 'revision' | 'json' | 'details'>): Stored<Value | undefined> {
     const { schema, mapProducts } = this.#codec
+    const { json, details } = row
     const stored: unknown =
       details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
-    const value = this.#parse(id, schema, stored)
-    if (value === undefined || mapProducts === undefined) return value
-    return mapProducts(value, (product) => toProductHandle(this.#context.table, product))
+    const parsed = this.#parse(id, schema, stored)
+    let { revision } = row
+    if (parsed === undefined || mapProducts === undefined) return { value: parsed, revision }
+    const value = mapProducts(parsed, (product) => {
+      const handle = findProductHandle(this.#context.table, product)
+      // A client that has the old handle must not write it back, because it no longer names this product.
+      revision = Math.max(revision, handle.revision)
+      return handle.value
+    })
+    return { value, revision }
   }
 
   #parse<Parsed>(id: string, schema: z.ZodType<Parsed>, stored: unknown): Parsed | undefined {

@@ -103,26 +103,60 @@ test('a stale revision is refused, a retry succeeds, and a lagging node accepts 
   await expect(late).rejects.toMatchObject({ code: 'precondition-failed' })
 })
 
-test('a record follows renamed products without being written, also when they swap handles', async () => {
-  const { cluster, host, records, write } = await start()
+/** Returns a function that creates or renames products, each given as `OLD>NEW`, in one log entry. */
+function createRenamer({ cluster, host }: Awaited<ReturnType<typeof start>>) {
   const price = { amount: 1, currency: host.api.catalog.currency().code }
   const fields = { title: 'P', variants: [{ title: '', price }] }
-  const rename = (...pairs: string[]) => {
+  return (...pairs: string[]) => {
     const changes = pairs.map((pair) => pair.split('>') as [Handle, Handle])
     const merges = changes.map(
       ([previousHandle, handle]) => ({ op: 'merge', handle, previousHandle, fields }) as const,
     )
     return cluster.run(host.api.catalog.change(merges, 'Ada'))
   }
+}
+
+test('a revision from before the rename of one of its products is stale', async () => {
+  const started = await start()
+  const { records, write } = started
+  const rename = createRenamer(started)
+  const put = (value: ReturnType<typeof guide>, revision: number | null) =>
+    write((batch) => batch.put(guides, value, { revision }))
+  await rename('a>a', 'other>other')
+  const { revision: first } = await put(guide('g', '', ['a']), null)
+  await rename('other>renamed')
+  expect(records.find(guides, 'g')?.revision).toBe(first)
+  await rename('a>b')
+  await expect(put(guide('g', 'new', ['a']), first)).rejects.toMatchObject({ code: 'precondition-failed' })
+  const { revision } = await put(guide('g', '', ['b']), null)
+  expect(records.find(guides, 'g')?.revision).toBe(revision)
+  await put(guide('g', 'new', ['b']), revision)
+  expect(records.find(guides, 'g')?.value).toEqual(guide('g', 'new', ['b']))
+})
+
+test('a record follows renamed products without being written, also when they swap handles', async () => {
+  const started = await start()
+  const { records, write } = started
+  const rename = createRenamer(started)
   await rename('a>a', 'b>b')
   const { revision } = await write((batch) => batch.put(guides, guide('g', '', ['a', 'b'])))
   await rename('a>spare', 'b>a', 'spare>c', 'b>b')
-  expect(records.find(guides, 'g')).toEqual({ value: guide('g', '', ['c', 'a']), revision })
+  expect(records.find(guides, 'g')?.value).toEqual(guide('g', '', ['c', 'a']))
+  expect(records.revision(guides)).toBe(revision)
   await write((batch) => batch.put(guides, guide('h', '', ['b', 'c'])))
   const naming = Object.fromEntries(
     ['a', 'b', 'c'].map((one) => [one, records.listIdsWithProduct(guides, one)]),
   )
   expect(naming).toEqual({ a: ['g'], b: ['h'], c: ['g', 'h'] })
+})
+
+test('a product that takes the handle of a deleted one takes its place in a record', async () => {
+  const started = await start()
+  const { records, write } = started
+  await write((batch) => batch.put(guides, guide('g', '', ['deleted'])))
+  await createRenamer(started)('copy>copy', 'copy>deleted')
+  expect(records.find(guides, 'g')?.value.products).toEqual(['deleted'])
+  expect(records.listIdsWithProduct(guides, 'copy')).toEqual([])
 })
 
 test('an edit does the same work with 1 record and with 1,000', async () => {

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import { isWorthCompressing, markCompressible } from '../server/compression.ts'
@@ -22,6 +23,26 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
     waiting = ''
   }
   if (waiting !== '') yield Buffer.from(waiting)
+}
+
+/** A list with more items is streamed. A shorter one is sent whole, so that it can be compressed. */
+const wholeListLengthMax = 50
+/** A streamed list yields to the event loop after this many characters. */
+const lengthPerTurn = 256 * 1024
+
+async function* serializeList(field: string, items: readonly unknown[], others: object) {
+  yield `{${JSON.stringify(field)}:[`
+  let length = 0
+  for (const [index, item] of items.entries()) {
+    const text = JSON.stringify(item)
+    yield index === 0 ? text : `,${text}`
+    length += text.length
+    if (length < lengthPerTurn) continue
+    length = 0
+    await setImmediate()
+  }
+  const rest = JSON.stringify(others).slice(1)
+  yield rest === '}' ? ']}' : `],${rest}`
 }
 
 /**
@@ -59,6 +80,14 @@ export class ResponseFactory {
 
   json(value: unknown, status = 200, headers: HeaderList = {}): Response {
     return this.jsonText(JSON.stringify(value), status, headers)
+  }
+
+  /** Like `json`, for an object whose `field` is a list that may take long to serialize. */
+  jsonList(value: object, field: string, headers: HeaderList = {}): Response {
+    const { [field]: items, ...others } = value as Record<string, readonly unknown[]>
+    if (items!.length <= wholeListLengthMax) return this.json(value, 200, headers)
+    const body = ReadableStream.from(toChunks(serializeList(field, items!, others)))
+    return this.raw(body, 200, { ...headers, 'Content-Type': 'application/json' })
   }
 
   /** Like `json`, for JSON that is already serialized. */

@@ -12,7 +12,12 @@ import { requestObject } from './request-schemas.ts'
 import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './versions.ts'
 
 type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
-type Operations = { readonly get: Operation; readonly put: Operation }
+type Operations = {
+  readonly get: Operation
+  readonly put: Operation
+  /** The field of the JSON with a list that may be long. `GET` streams it. */
+  readonly listField?: string | undefined
+}
 
 type Singleton<Stored, Body extends z.ZodType> = Operations & {
   readonly body: Body
@@ -32,7 +37,7 @@ export function singletonEndpoints<Stored extends SettingValue<unknown>, Body ex
   path: string,
   singleton: Singleton<Stored, Body>,
 ) {
-  const { get, put, body, read, write, serialize = ({ value }) => value } = singleton
+  const { get, put, listField, body, read, write, serialize = ({ value }) => value } = singleton
   const responses = { 200: singleton.response }
   const toResult = (shop: AppContext, stored: Stored): JsonResult =>
     new JsonResult(serialize(stored, shop), toEtagHeader(stored.revision))
@@ -40,7 +45,11 @@ export function singletonEndpoints<Stored extends SettingValue<unknown>, Body ex
     administrator(get.permission).get(path, {
       ...get,
       responses,
-      handler: async ({ shop }) => toResult(shop, await read(shop)),
+      handler: async ({ shop }) => {
+        const result = toResult(shop, await read(shop))
+        if (listField === undefined) return result
+        return shop.responses.jsonList(result.value as object, listField, result.headers)
+      },
     }),
     administrator(put.permission).put(path, {
       ...replaceSpec,
@@ -94,10 +103,11 @@ export function revisedEndpoints<Value, Shape extends z.ZodRawShape>(
   options: Omit<SettingOptions<Value, Shape>, 'write'> & Converting<Value, Shape>,
 ) {
   const plain: Omit<SettingOptions<Value, Shape>, 'write'> = options
-  const { get, put, name, fields, fromJson, toJson = (value) => value as object } = plain
+  const { get, put, listField, name, fields, fromJson, toJson = (value) => value as object } = plain
   return singletonEndpoints(path, {
     get,
     put,
+    listField,
     body: requestObject(`${name}Input`, { ...(fields as object), revision: revisionField.optional() }),
     response: requestObject(name, { ...fields, revision: revisionField }),
     read: store.read,

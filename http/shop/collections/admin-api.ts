@@ -62,7 +62,8 @@ export const adminCollectionRoutes = [
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
     handler: async ({ shop }) => {
       const { value } = await shop.node.records.readAll(collectionRecords)
-      return { items: value.map((collection, index) => ({ ...collection, position: index + 1 })) }
+      const items = value.map((collection, index) => ({ ...collection, position: index + 1 }))
+      return shop.responses.jsonList({ items }, 'items')
     },
   }),
   administrator('catalog:read').get(`${listPath}/{handle}`, {

@@ -63,6 +63,7 @@ export const contentPageRoutes = [
         bodySizeBytesMax: brandSizeBytesMax,
       },
       name: 'OwnPages',
+      listField: 'pages',
       fields: { pages: contentPagesSchema },
       fromJson: ({ pages }) => pages,
       toJson: (pages) => ({ pages }),

@@ -1,6 +1,8 @@
 /** Collections and the home page in the store API and the admin API. */
 
 import { expect, test, vi } from 'vitest'
+import { collectionRecords, collectionSchema } from '../../../../node/shop/collections/collection.ts'
+import { pageRecords } from '../../../../node/shop/content/content-page.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import {
   asAdmin,
@@ -144,4 +146,32 @@ test('a restored shop has the collections, the home page and their images', asyn
   expect((await fetchFrom(restored, src)).status).toBe(200)
   await restored.app.close()
   await stop()
+})
+
+test('long lists of collections and pages are sent in parts', async () => {
+  const { app } = await stockedShop()
+  const text = '“"'.repeat(3_000)
+  const names = Array.from({ length: 60 }, (_, at) => `n${at}`)
+  const pages = names.map((name) => ({ name, title: name, text }))
+  const collections = names.map((handle) =>
+    collectionSchema.parse({ handle, title: handle, description: text, sort: 'manual' }),
+  )
+  const { revision } = await app.node.records.write((batch) => {
+    batch.replaceAll(pageRecords, pages, null)
+    batch.replaceAll(collectionRecords, collections, null)
+  })
+  const expected = {
+    pages: { pages, revision },
+    collections: { items: collections.map((one, index) => ({ ...one, position: index + 1 })) },
+  }
+  for (const [path, body] of Object.entries(expected)) {
+    const response = await app.app.fetch(
+      new Request(`${app.url}/api/admin/${path}`, { headers: asAdmin }),
+      {},
+    )
+    const chunks = await Array.fromAsync(response.body!)
+    expect(chunks.length, path).toBeGreaterThan(10)
+    expect(JSON.parse(Buffer.concat(chunks).toString())).toEqual(body)
+    expect(response.headers.has('etag'), path).toBe(path === 'pages')
+  }
 })

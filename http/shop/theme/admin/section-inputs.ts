@@ -1,7 +1,6 @@
 /** The inputs of each type of section. */
 
 import { html } from 'hono/html'
-import type { Handle } from '../../../../node/util/ids.ts'
 import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import { type Section, sectionItemsMax } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -11,7 +10,7 @@ import { Input, type Inputs, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { listShownProducts } from '../../catalog/actions.ts'
+import { findProduct } from '../../catalog/admin/products-input.ts'
 import { coverInput } from '../../collections/admin/cover.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
@@ -68,21 +67,6 @@ function listInput({ legend, control, parse }: List): Input<string[]> {
     },
     render,
   })
-}
-
-/** Finds a product by its handle, its URL, or words that only it has. */
-function findProduct({ node }: AppContext, text: string, kept: readonly string[]): string | Invalid {
-  const handle = /\/products\/([^/?#]+)/.exec(text)?.[1] ?? text
-  if (kept.includes(handle) || node.catalog.product(handle as Handle) !== null) return handle
-  const found = listShownProducts(
-    node.search.products({ q: text, status: 'active', sort: 'relevance', limit: 10 }),
-  )
-  const named = found.filter(({ product }) => product.title.toLowerCase() === text.toLowerCase())
-  const [only, other] = named.length > 0 ? named : found
-  if (only === undefined) return new Invalid(t('No product matches this.'))
-  return other === undefined
-    ? only.product.handle
-    : new Invalid(t('Several products match this. Enter the whole title, or the link.'))
 }
 
 /** Lists the collections, and those in `kept` that no longer exist. */

@@ -1,0 +1,62 @@
+/** How staff name products in a form. */
+
+import type { Handle } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
+import { createInputs } from '../../../core/ui/forms/inputs.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import { listShownProducts } from '../actions.ts'
+
+/** The most titles in one submission. Each costs a search. */
+const titlesMax = 20
+/** The characters of a line that count. A link with a long handle fits. */
+const lineLengthMax = 500
+
+function findHandle({ node }: AppContext, text: string, kept: readonly string[]): string | null {
+  const handle = /\/products\/([^/?#]+)/.exec(text)?.[1] ?? text
+  return kept.includes(handle) || node.catalog.hasProduct(handle as Handle) ? handle : null
+}
+
+/** Finds a product by its handle, its URL, or words that only it has. */
+export function findProduct(shop: AppContext, text: string, kept: readonly string[]): string | Invalid {
+  const handle = findHandle(shop, text, kept)
+  if (handle !== null) return handle
+  const found = listShownProducts(
+    shop.node.search.products({ q: text, status: 'active', sort: 'relevance', limit: 10 }),
+  )
+  const named = found.filter(({ product }) => product.title.toLowerCase() === text.toLowerCase())
+  const [only, other] = named.length > 0 ? named : found
+  if (only === undefined) return new Invalid(t('No product matches this.'))
+  return other === undefined
+    ? only.product.handle
+    : new Invalid(t('Several products match this. Enter the whole title, or the link.'))
+}
+
+/**
+ * Returns the input of a list of product handles, with a line for each. A handle in `kept` stays valid after
+ * its product was deleted.
+ */
+export function productsInput(
+  shop: AppContext,
+  { countMax, kept = [] }: { readonly countMax: number; readonly kept?: readonly string[] | undefined },
+): Input<string[]> {
+  const parse = (text: string): string[] | Invalid => {
+    const all = text.split('\n').map((line) => line.trim().slice(0, lineLengthMax))
+    const lines = [...new Set(all)].filter((line) => line !== '')
+    if (lines.length > countMax) return new Invalid(t('Enter at most {max} products.', { max: countMax }))
+    if (lines.filter((line) => findHandle(shop, line, kept) === null).length > titlesMax)
+      return new Invalid(t('Enter at most {max} new titles at a time, or use links.', { max: titlesMax }))
+    const handles = new Set<string>()
+    for (const line of lines) {
+      const found = findProduct(shop, line, kept)
+      if (found instanceof Invalid) return new Invalid(`${line}: ${found.errors['']}`)
+      handles.add(found)
+    }
+    return [...handles]
+  }
+  const hint = t('One product on each line: its title, its link or its URL handle.')
+  return createInputs(shop)
+    .text(t('Products'), { rows: 6, hint })
+    .default('')
+    .convert(parse, (handles) => handles.join('\n'))
+}

@@ -170,8 +170,8 @@ test('long lists of collections and pages are sent in parts', async () => {
       {},
     )
     const chunks = await Array.fromAsync(response.body!)
-    expect(chunks.length, path).toBeGreaterThan(10)
+    expect(chunks.length).toBeGreaterThan(10)
     expect(JSON.parse(Buffer.concat(chunks).toString())).toEqual(body)
-    expect(response.headers.has('etag'), path).toBe(path === 'pages')
+    expect(response.headers.has('etag')).toBe(path === 'pages')
   }
 })

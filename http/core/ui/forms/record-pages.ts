@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '../../routes/admin-page.ts'
 import type { Page } from '../../routes/page.ts'
 import { capitalize } from '../admin-components.ts'
 import { addLink, listTable, pageHead } from '../admin-lists.ts'
-import { t } from '../i18n/admin.ts'
+import { msg, t } from '../i18n/admin.ts'
 import type { Html, View } from '../layouts/layout.ts'
 import { editPages, type Edit } from './editor.ts'
 import { section, type Content } from './fields.ts'
@@ -88,6 +88,7 @@ export function recordPages<
       shop.node.records.write((batch) => batch.delete(kind, context.req.param('id') ?? '', revision || null)),
     layout: (fields) => ({
       listLabel: t(title),
+      deleteWarning: msg('This can’t be undone.'),
       fields: layout?.(fields) ?? section(capitalize(t(noun)), Object.values(fields)),
     }),
   })

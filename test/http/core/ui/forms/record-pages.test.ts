@@ -87,7 +87,9 @@ test('the form adds, edits and deletes a record, and keeps the fields that it ha
   )
   const form = readFormFields((await clerk.get('/admin/guides/Hats/edit')).text, 'settings-form')
   await clerk.post('/admin/guides/Hats/edit', { ...form, title: 'Caps' })
-  await clerk.post('/admin/guides/Shoes/edit/delete', {})
+  const deletePath = '/admin/guides/Shoes/edit/delete'
+  expect((await clerk.get('/admin/guides/Shoes/edit')).text).toContain(`action="${deletePath}"`)
+  await clerk.post(deletePath, {})
   expect((await send('GET', '')).json).toEqual({
     items: [{ title: 'Caps', text: 'cm', products: ['cap'] }],
     next: null,

@@ -94,10 +94,10 @@ export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
 }
 
 /** Returns the report of an import as the API has it, with English messages. */
-export function formatReport({ rejected, warnings, ...report }: ImportReport): ImportResponse {
+export function formatReport({ warnings, ...report }: ImportReport): ImportResponse {
   return {
     ...report,
-    rejected: rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
+    rejected: report.rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
     ...(warnings && { warnings: warnings.map(formatWarning) }),
   }
 }

@@ -62,10 +62,7 @@ export async function reportingChanges<Result>(visit: Visit, run: () => Result):
   } finally {
     // An endpoint that writes no record, such as that of join tokens, has had its effect if it returns.
     // So has a form that asked for a fresh login itself, such as that of the seller, if it redirects.
-    const hasEffect =
-      writes.length === 0
-        ? hasSucceeded
-        : writes.some(({ changes }) => changes.length > 0)
+    const hasEffect = writes.length === 0 ? hasSucceeded : writes.some(({ changes }) => changes.length > 0)
     if (hasEffect && marked.has(context))
       for (const { report } of sensitiveChanges.list(shop))
         report({ ...visit, entries: writes.flatMap(({ audit }) => audit), peopleBefore })

@@ -11,8 +11,8 @@ import { withValues } from '../../../node/util/message.ts'
 import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -78,8 +78,8 @@ export function allowPaymentTexts(staff: Staff, keys: readonly string[]): void {
 }
 
 /**
- * Like `allowPaymentTexts`, for a change that shoppers see at once. It also needs a fresh login, and all owners
- * are told of it.
+ * Like `allowPaymentTexts`, for a change that shoppers see at once. It also needs a fresh login, and all
+ * owners are told of it.
  */
 export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]): void {
   allowPaymentTexts(visit.staff, keys)
@@ -90,11 +90,7 @@ export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]
  * Stores the merchant's brand.
  * @throws `forbidden`, `invalid-request` for a dark logo without a logo, and like `settings.write`
  */
-export async function writeBrand(
-  visit: AdminVisit,
-  brand: Brand,
-  revision: number,
-): Promise<void> {
+export async function writeBrand(visit: AdminVisit, brand: Brand, revision: number): Promise<void> {
   const { staff } = visit
   const { settings } = visit.shop.node
   const current = settings.read(brandSetting)

@@ -20,7 +20,7 @@ import { sessionPages } from './sessions.ts'
 
 /** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
-  needs: [dashboardFeature, auditFeature],
+  needs: [auditFeature, dashboardFeature],
   routes: [
     peopleRoutes,
     keyRoutes,

@@ -18,7 +18,14 @@ import { t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import { verifyPassword } from './actions.ts'
 import { actionForm, currentPassword, entryPage } from './forms.ts'
-import { challengePath, createChallenge, passkeyForm, passkeyScript, toRequestOptions, verifyPasskey } from './passkeys.ts'
+import {
+  challengePath,
+  createChallenge,
+  passkeyForm,
+  passkeyScript,
+  toRequestOptions,
+  verifyPasskey,
+} from './passkeys.ts'
 
 const path = '/admin/login'
 /** How long a person has for their passkey, after they gave their password. */

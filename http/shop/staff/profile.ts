@@ -4,8 +4,8 @@ import { html } from 'hono/html'
 import type { Person } from '../../../node/shop/staff/person.ts'
 import { hourMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { idleTimeoutsMs, type ListedSession } from '../../core/auth/staff-sessions.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
+import { idleTimeoutsMs, type ListedSession } from '../../core/auth/staff-sessions.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { markSensitive } from '../../core/routes/sensitive.ts'
@@ -15,7 +15,13 @@ import { hidden } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
-import { Invalid, parseInputs, renderInputs, type Inputs, type InputValues } from '../../core/ui/forms/input.ts'
+import {
+  Invalid,
+  parseInputs,
+  renderInputs,
+  type Inputs,
+  type InputValues,
+} from '../../core/ui/forms/input.ts'
 import { createInputs } from '../../core/ui/forms/inputs.ts'
 import { assignErrors, attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'

@@ -5,9 +5,9 @@ import { presets } from '../../../node/util/theme/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { listTextErrors } from '../../core/ui/theme/checks.ts'
 import { allowPaymentTexts, allowLivePaymentTexts } from '../content/permissions.ts'
-import type { AdminVisit } from '../../core/routes/admin-page.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([

@@ -8,10 +8,10 @@ import { requireRevision } from '../../../../node/util/revisions.ts'
 import { onlyOwners } from '../../../../node/util/theme/payment-texts.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { requireFreshLogin } from '../../../core/routes/fresh-login.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
-import { requireFreshLogin } from '../../../core/routes/fresh-login.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]

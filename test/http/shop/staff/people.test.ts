@@ -8,9 +8,28 @@ import { resetMailsPerHourMax } from '../../../../http/shop/staff/links.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { adminToken, asAdmin, createTestNode, fetchFrom, followLink, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import {
+  adminToken,
+  asAdmin,
+  createTestNode,
+  fetchFrom,
+  followLink,
+  startShop,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { createKey, skip, hire, invite, isLoggedIn, logIn, password, readToken, staffPath, toEmail } from '../../staff.ts'
+import {
+  createKey,
+  skip,
+  hire,
+  invite,
+  isLoggedIn,
+  logIn,
+  password,
+  readToken,
+  staffPath,
+  toEmail,
+} from '../../staff.ts'
 
 const waitMs = 30_000
 const call = (app: TestNode, method: string, path: string, json?: object) =>

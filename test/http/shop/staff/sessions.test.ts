@@ -4,11 +4,21 @@ import { expect, test, vi } from 'vitest'
 import { entriesPerDayMax } from '../../../../http/core/auth/access-log.ts'
 import { freshLoginMs, idleTimeoutsMs } from '../../../../http/core/auth/staff-sessions.ts'
 import { features } from '../../../../http/features.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
-import { createKey, hire, isLoggedIn, logIn, password, skip, SoftwarePasskey, staffPath, toEmail } from '../../staff.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import {
+  createKey,
+  hire,
+  isLoggedIn,
+  logIn,
+  password,
+  skip,
+  SoftwarePasskey,
+  staffPath,
+  toEmail,
+} from '../../staff.ts'
 
 const waitMs = 20_000
 const prompt = 'Confirm it’s you'
@@ -215,7 +225,10 @@ test('a text about payment needs a fresh login, and another text does not', asyn
     const path = `/admin/texts?q=${key}`
     const { revision } = app.node.settings.read(brandSetting)
     const page = (await client.get(path)).text
-    const hidden = readFormFields(page.replace(/<form(?=[^>]*"post"[^>]*\/admin\/texts)/, '<form class="x"'), 'x')
+    const hidden = readFormFields(
+      page.replace(/<form(?=[^>]*"post"[^>]*\/admin\/texts)/, '<form class="x"'),
+      'x',
+    )
     return await client.post(path, { revision: String(revision), ...hidden, [`texts.${key}`]: 'Changed' })
   }
   expect((await save('frame.cart')).status).toBe(303)

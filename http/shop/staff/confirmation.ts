@@ -26,7 +26,7 @@ function formHtml(request: SessionRequest, { action, fields }: Prompt): Html {
     ([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`,
   )
   if (getMethod(request.session) === 'passkey') {
-    const options = { ...toRequestOptions(person), userVerification: 'required' }
+    const options = { ...toRequestOptions(request, person), userVerification: 'required' }
     return passkeyForm(request, action, options, html`${held}<button>${t('Use your passkey')}</button>`)
   }
   const secret = html`<label

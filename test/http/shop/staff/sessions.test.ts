@@ -27,7 +27,7 @@ const prompt = 'Confirm it’s you'
 function answer(client: AdminClient, page: string, credentials: Record<string, string>) {
   const [form = '', action = ''] = /<form[^>]*action="([^"]*confirming[^"]*)"[^]*?<\/form>/.exec(page) ?? []
   const fields = readFormFields(form.replace('<form', '<form class="prompt"'), 'prompt')
-  return client.post(action, { ...fields, ...credentials })
+  return client.post(action.replaceAll('&amp;', '&'), { ...fields, ...credentials })
 }
 
 async function listEntries(app: TestNode, type: string) {
@@ -235,6 +235,6 @@ test('a text about payment needs a fresh login, and another text does not', asyn
   const { text } = await save('pay.transferText')
   expect(text).toContain(prompt)
   expect(app.node.settings.read(brandSetting).value.texts?.['pay.transferText']).toBeUndefined()
-  expect((await answer(client, text, { password })).status).toBe(303)
+  expect((await answer(client, text, { secret: password })).status).toBe(303)
   expect(app.node.settings.read(brandSetting).value.texts?.['pay.transferText']).toBe('Changed')
 })

@@ -25,12 +25,13 @@ const declarations = properties.map(
     <pdfaProperty:description>${name} of the embedded invoice</pdfaProperty:description>
   </rdf:li>`,
 )
+// Even its white space must not change, because an issued document keeps its bytes.
 const metadata = `<rdf:Description rdf:about="" xmlns:fx="${namespace}">
   ${properties.map(([name, value]) => `<fx:${name}>${value}</fx:${name}>`).join('')}
 </rdf:Description>
 <rdf:Description rdf:about="" xmlns:pdfaExtension="http://www.aiim.org/pdfa/ns/extension/"
-  xmlns:pdfaSchema="http://www.aiim.org/pdfa/ns/schema#"
-  xmlns:pdfaProperty="http://www.aiim.org/pdfa/ns/property#">
+  xmlns:pdfaSchema="http://www.aiim.org/pdfa/ns/schema#" \
+xmlns:pdfaProperty="http://www.aiim.org/pdfa/ns/property#">
   <pdfaExtension:schemas><rdf:Bag><rdf:li rdf:parseType="Resource">
     <pdfaSchema:schema>Factur-X PDFA Extension Schema</pdfaSchema:schema>
     <pdfaSchema:namespaceURI>${namespace}</pdfaSchema:namespaceURI>

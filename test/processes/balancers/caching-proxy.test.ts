@@ -71,8 +71,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
       const responses = []
       for (const { open } of [...browsers, createBrowser()]) responses.push(await open(path))
       const statuses = responses.map(({ headers }) => headers['cache-status'])
-      expect(path).toEqual(path)
-      expect(statuses).toEqual(['MISS', 'REVALIDATED', 'REVALIDATED', 'REVALIDATED'])
+      expect(statuses, path).toEqual(['MISS', 'REVALIDATED', 'REVALIDATED', 'REVALIDATED'])
       for (const { status, headers, text } of responses) {
         expect(status).toBe(200)
         expect(headers['set-cookie']).toBeUndefined()
@@ -86,8 +85,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
       const others = browsers.filter((one) => one.name !== name).map((one) => `${one.name}( Example|@)`)
       for (const path of privatePaths) {
         const { status, headers, text } = await open(path)
-        expect(path).toEqual(path)
-        expect(status).toBeLessThan(400)
+        expect(status, path).toBeLessThan(400)
         expect(headers['cache-status']).toBe('MISS')
         expect(text).not.toMatch(new RegExp(others.join('|'), 'i'))
         keys.push(...Array.from(text.matchAll(/name="key" value="([^"]+)"/g), ([, key]) => key))

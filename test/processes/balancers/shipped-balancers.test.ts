@@ -106,8 +106,7 @@ for (const shipped of shippedBalancers) {
       for (const path of [...plain, ...disguised, ...readOtherwise]) {
         nodes.expect()
         const { status } = await client.request(path)
-        expect(path).toEqual(path)
-        expect([400, 403].includes(status)).toBe(true)
+        expect([400, 403].includes(status), path).toBe(true)
         expect(nodes.received).toEqual([])
       }
       expect((await client.request('/products/cluster-of-lamps')).status).toBe(200)
@@ -174,8 +173,7 @@ for (const shipped of shippedBalancers) {
       for (const path of ['/api/admin/import', '/api/admin/pictures', '/admin/pictures?index=0']) {
         nodes.expect()
         const { status } = await client.request(path, { method: 'POST', body })
-        expect(path).toEqual(path)
-        expect(status).toBe(200)
+        expect(status, path).toBe(200)
         expect(nodes.received[0]?.body.length).toEqual(body.length)
       }
     })

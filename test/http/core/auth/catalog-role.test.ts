@@ -49,8 +49,7 @@ test('nothing that it can change shows on an order’s pages or in its emails', 
   const { id, token } = await buyLamps(app)
   for (const path of ['/orders', `/orders/${id}`, `/orders/${id}/invoices/INV-000001`]) {
     const { status, text } = await fetchFrom(app, path, { token })
-    expect(path).toEqual(path)
-    expect(status).toBe(200)
+    expect(status, path).toBe(200)
     expect(text.slice(text.indexOf('<body'))).not.toContain(marker)
   }
   expect(JSON.stringify(await readMails(app))).not.toContain(marker)

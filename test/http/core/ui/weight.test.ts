@@ -69,8 +69,7 @@ async function expectFirstVisit(pagePath: string, sizeBytesMax: number): Promise
     [[pagePath, page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
   )
   const total = Object.values(sizes).reduce((sum, size) => sum + size)
-  expect(total).toBeLessThan(sizeBytesMax)
-  expect(sizes).toEqual(sizes)
+  expect(total, JSON.stringify(sizes)).toBeLessThan(sizeBytesMax)
   for (const [path, { headers }] of got) {
     expect(headers['cache-control'], path).toBe('public, max-age=31536000, immutable')
   }

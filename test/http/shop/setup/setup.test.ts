@@ -21,8 +21,7 @@ async function openAdmin() {
       headers: asAdmin,
       ...(json && { json }),
     })
-    expect(path).toEqual(path)
-    expect(response.status).toBeLessThan(300)
+    expect(response.status, path).toBeLessThan(300)
     return response.json
   }
   const read = async () => (await send('GET', 'setup')) as unknown as Checklist
@@ -144,8 +143,7 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   const isShown = async () => (await clerk.get('/admin')).text.includes('Get ready to sell')
   expect(await listOpen()).toEqual(steps)
   for (const { path } of (await read()).steps) {
-    expect(path).toEqual(path)
-    expect((await clerk.get(path)).status).toBe(200)
+    expect((await clerk.get(path)).status, path).toBe(200)
   }
   await send('PUT', 'products/draft', { ...product, status: 'draft' })
   expect(await listOpen()).toEqual(steps)

@@ -37,13 +37,11 @@ test('only shared pages allow the origins and scripts of their snippets', async 
   const paths = ['/cart', '/checkout', '/login', '/register', '/forgot', '/account', '/withdraw', '/orders']
   for (const path of [...paths, `/orders/${id}?new=true`, '/admin', '/admin/products/lamp', '/cluster']) {
     const { headers, text } = await fetchFrom(app, path, { token, headers: clerk.headers() })
-    expect(path).toEqual(path)
     const strict = /^\/(admin|cluster)/.test(path) ? remoteImageHeaders : securityHeaders
-    expect(headers.get('content-security-policy')).toEqual(strict['Content-Security-Policy'])
+    expect(headers.get('content-security-policy'), path).toEqual(strict['Content-Security-Policy'])
     expect(text).not.toContain(`${origin}/t.js`)
     expect(headers.get('cross-origin-opener-policy')).toBe('same-origin')
-    expect(path).toEqual(path)
-    expect(headers.get('referrer-policy')).toBe('origin')
+    expect(headers.get('referrer-policy'), path).toBe('origin')
   }
 })
 
@@ -179,8 +177,7 @@ test('every admin route refuses a script without the page token, also once no sn
   for (const { method, path } of [...routes, { method: 'post', path: '/admin/logout' }]) {
     const url = `${path.replaceAll(/:\w+(\{.*?\})?/g, 'a.css')}?page-token=guess`
     const { status, text } = await send(url, method.toUpperCase(), method === 'get' ? 'no-cors' : 'navigate')
-    expect(path).toEqual(path)
-    expect(status).toBe(403)
+    expect(status, path).toBe(403)
     expect(text).not.toContain('page-token')
   }
   const [, action] = /action="(\/admin\/logout[^"]+)"/.exec((await send('/admin', 'GET', 'navigate')).text)!

@@ -44,8 +44,7 @@ test('the preview shows any shared page, and says so for other addresses', async
   const clerk = await AdminClient.at(await themedShop())
   const show = (path: string) => clerk.get(`/admin/theme/preview?path=${encodeURIComponent(path)}`)
   for (const path of ['/products/lamp', '/collections', '/collections/picks?sort=price']) {
-    expect(path).toEqual(path)
-    expect((await show(path)).text).not.toContain('Not in the preview')
+    expect((await show(path)).text, path).not.toContain('Not in the preview')
   }
   for (const path of [
     '/cart',
@@ -56,8 +55,7 @@ test('the preview shows any shared page, and says so for other addresses', async
     '//',
     '/sitemap.xml',
   ]) {
-    expect(path).toEqual(path)
-    expect((await show(path)).text).toContain('Not in the preview')
+    expect((await show(path)).text, path).toContain('Not in the preview')
   }
 })
 

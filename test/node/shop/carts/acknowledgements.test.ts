@@ -42,8 +42,7 @@ describe('acknowledgement', () => {
     // A replica merges the first change of a cart, and appends the second.
     for (const change of ['first', 'second']) {
       expect((await cluster.add(user, home)).acks).toBeGreaterThanOrEqual(2)
-      expect(change).toEqual(change)
-      expect(durableHashes.has(readHash(home))).toBe(true)
+      expect(durableHashes.has(readHash(home)), change).toBe(true)
       await cluster.runFor(1_000)
     }
   })

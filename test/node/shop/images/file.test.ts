@@ -51,8 +51,7 @@ test('rejects a modified, truncated or extended file', async () => {
   for (const at of [0, 5, 200, file.byteLength - 1]) {
     const changed = Buffer.from(file)
     changed.writeUInt8(changed.readUInt8(at) ^ 1, at)
-    expect(at).toEqual(at)
-    expect(isValidImageFile(name, changed)).toBe(false)
+    expect(isValidImageFile(name, changed), `byte ${at}`).toBe(false)
   }
   expect(isValidImageFile(name, file.subarray(0, -1))).toBe(false)
   expect(isValidImageFile(name, Buffer.concat([file, Buffer.alloc(1)]))).toBe(false)

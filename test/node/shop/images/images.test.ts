@@ -35,8 +35,7 @@ test('an image survives the crash of the node that acknowledged it', async () =>
   expect(acks).toBe(2)
   expect(wanted).toBe(2)
   for (const host of others) {
-    expect(host.name).toEqual(host.name)
-    expect(await isServed(cluster, host, name)).toBe(true)
+    expect(await isServed(cluster, host, name), host.name).toBe(true)
   }
 })
 

@@ -157,9 +157,13 @@ export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
   return { ETag: `"${formatRevision(shop, order)}"` }
 }
 
-/** Responds with an order after a change. */
-export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 200): Response {
-  const serialized = serializeOrder(order, shop.node.catalog.currency())
+/** Responds to a change with what the staff member may see of the order. */
+export function respondWithOrder(
+  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  order: OrderRecord,
+  status = 200,
+): Response {
+  const serialized = getStaffSerializer(staff)(order, shop.node.catalog.currency())
   return shop.responses.json(serialized, status, orderHeaders(shop, order))
 }
 

@@ -101,7 +101,7 @@ export const stripeRoutes = [
     responses: orderChangeSpec.responses,
     handler: async ({ shop, context, staff }) => {
       await shop.node.stripe.withdrawRefunds(pathOrder(context), staff.name)
-      return respondWithOrder(shop, (await shop.node.orders.get(pathOrder(context))).order)
+      return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
     },
   }),
   administrator('payments:write').post('/api/admin/stripe/unmatched-payments/{payment}/settle', {

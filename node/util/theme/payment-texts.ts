@@ -4,7 +4,16 @@ import { SoukError } from '../errors.ts'
 import { withValues } from '../message.ts'
 import type { Brand } from './brand.ts'
 
-const paymentPrefixes = ['pay.', 'mail.pay.', 'order.payBy', 'order.nextPay', 'order.unpaid']
+const paymentPrefixes = [
+  'pay.',
+  'mail.pay.',
+  'order.payBy',
+  'order.nextPay',
+  'order.unpaid',
+  'checkout.payNext',
+  'mail.placed.unpaid',
+  'mail.due.',
+]
 const invoiceKeys = ['due', 'dueDate', 'transfer', 'holder', 'bank', 'scan', 'onDelivery', 'collect'].map(
   (name) => `sheet.${name}`,
 )

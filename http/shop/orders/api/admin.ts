@@ -16,7 +16,7 @@ import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
-import { requireChange, requirePermission, toVisibleOrder } from '../permissions.ts'
+import { requireChange, requirePermission } from '../permissions.ts'
 import {
   toOrderQuery,
   pathOrder,
@@ -166,7 +166,7 @@ export const adminOrderRoutes = [
         requirePermission(staff, 'orders:write')
         const revision = parseRevision(shop, readIfMatch(context))
         await orders.updateMetadata({ order: id, metadata: body.metadata, revision })
-        return respondWithOrder(shop, (await orders.get(id)).order)
+        return respondWithOrder({ shop, staff }, (await orders.get(id)).order)
       }
       const step = orderStepSchema.safeParse(body.status)
       requireChange(staff, step.data ?? 'cancelled')
@@ -188,7 +188,7 @@ export const adminOrderRoutes = [
       const order = await (change.to === 'refunded'
         ? shop.node.stripe.refund(id, change, false)
         : orders.change(id, change))
-      return respondWithOrder(shop, toVisibleOrder(staff, order))
+      return respondWithOrder({ shop, staff }, order)
     },
   }),
   administrator('orders:write').delete('/api/admin/orders/{id}', {
@@ -226,10 +226,10 @@ export const adminOrderRoutes = [
     ...releaseSpec,
     summary: 'Release an order from the review. Releasing it again can only issue its withheld documents',
     responses: { 200: orderResponse },
-    handler: async ({ shop, context, body }) => {
+    handler: async ({ shop, context, staff, body }) => {
       const id = pathOrder(context)
       await shop.node.review.release([id], toRelease(body))
-      return respondWithOrder(shop, (await shop.node.orders.get(id)).order)
+      return respondWithOrder({ shop, staff }, (await shop.node.orders.get(id)).order)
     },
   }),
 ]

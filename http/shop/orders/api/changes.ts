@@ -166,11 +166,11 @@ function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChang
 export async function commit(request: AdminRequest, change: OrderChange): Promise<Response> {
   const { shop, context } = request
   const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(request) })
-  return respondWithOrder(shop, order)
+  return respondWithOrder(request, order)
 }
 
-async function respondWithCurrent({ shop, context }: AdminRequest): Promise<Response> {
-  return respondWithOrder(shop, (await shop.node.orders.get(pathOrder(context))).order)
+async function respondWithCurrent({ shop, context, staff }: AdminRequest): Promise<Response> {
+  return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
 }
 
 const markSpec = {
@@ -227,7 +227,7 @@ export const orderChangeRoutes = [
       const change = { ...toChange('refunded', body), ...readAuthorship(request) }
       const isManual = body.manual === true
       const order = await shop.node.stripe.refund(pathOrder(context), change, isManual)
-      return respondWithOrder(shop, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
+      return respondWithOrder(request, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
     },
   }),
   administrator('finances:read').post('/api/admin/orders/{id}/refunds/preview', {
@@ -306,7 +306,7 @@ export const orderChangeRoutes = [
       if (errors.length > 0) throw invalidAddress(errors)
       const correction = { contact, ...request.query, ...readAuthorship(request) }
       const order = await request.shop.node.orders.correctContact(pathOrder(request.context), correction)
-      return respondWithOrder(request.shop, order)
+      return respondWithOrder(request, order)
     },
   }),
 ]

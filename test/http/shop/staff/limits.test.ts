@@ -27,6 +27,8 @@ test('only an owner changes the texts about payment', async () => {
     'admin/theme/import': { type: 'application/zip', body },
     'admin/theme/import?dryRun=true': { type: 'application/zip', body },
   }
+  for (const key of ['checkout.payNext', 'mail.placed.unpaid', 'mail.due.text'])
+    expect((await manager('admin/shop', { method: 'PUT', json: { texts: { [key]: 'x' } } })).status).toBe(403)
   for (const [path, request] of Object.entries(ways)) {
     const { status, json } = await manager(path, request)
     expect({ path, status, detail: json['detail'] }).toEqual({
@@ -72,6 +74,9 @@ test('a packer reads no discount code', async () => {
     storeApi: await packer(`orders/${id}`),
     page: await client.get(`/admin/orders/${id}`),
     lookup: await client.post('/find-order', { number: 'S-000001', email: contact.email }),
+    shipment: await packer(`admin/orders/${id}/shipments`, { json: { reference: 'first' } }),
+    tracking: await packer(`admin/orders/${id}/shipments/1/tracking`, { method: 'PUT', json: {} }),
+    canceled: await packer(`admin/orders/${id}/shipments/1/cancel`, { method: 'POST' }),
     shipped: await packer(`admin/orders/${id}`, { method: 'PATCH', json: { status: 'shipped' } }),
   }
   for (const [name, { status, text }] of Object.entries(responses))

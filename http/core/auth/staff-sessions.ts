@@ -132,11 +132,14 @@ export class StaffSessions {
     return this.#resolve(claims)
   }
 
-  /** Like `find`, and keeps the session from becoming idle. */
+  /** Like `find`, and keeps the session from becoming idle, unless the request is a page's polling. */
   use(context: Context, token: string): StaffSession | null {
     const { node, apiKeys, clientIps } = this.#deps
     const session = this.find(token)
     if (session === null) return null
+    const isPoll = context.req.method === 'GET' && context.req.header('hx-request') !== undefined
+    // The first request always counts, so that no session works without being listed.
+    if (isPoll && node.sessionUses.lastUsedAtMs(session.id) > 0) return session
     const key = apiKeys.list().find(({ id }) => id === session.staff.id)
     if (key !== undefined) apiKeys.recordUse(key)
     node.sessionUses.record({

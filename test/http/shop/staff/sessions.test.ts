@@ -57,6 +57,19 @@ test('a session ends when idle, by role, and its use at one node counts at all',
   expect(await isLoggedIn(packer.client)).toBe(false)
 })
 
+test('a page that polls keeps no session alive, and polling hides none from the list', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Ada', 'owner')
+  const headers = { ...client.headers(), 'hx-request': 'true' }
+  const poll = async () => (await fetchFrom(app, '/admin/images/progress', { headers })).status
+  expect(await poll()).toBe(200)
+  await vi.waitFor(() => expect(app.node.sessionUses.list()).toHaveLength(1), waitMs)
+  skip(app, idleTimeoutsMs.owner - freshLoginMs)
+  expect(await poll()).toBe(200)
+  skip(app, freshLoginMs)
+  expect(await poll()).toBe(303)
+})
+
 test('people list and end their own sessions, and owners everybody’s', async () => {
   const { app } = await startShop()
   const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]

@@ -166,10 +166,15 @@ export const profilePages = [
     )
   }),
   // Histories show only the name, so whoever could choose their own could pose as somebody else.
-  action('name', ['name'], async ({ name }, { shop, person, staff }) => {
-    if (!hasPermission(staff, 'system')) throw new SoukError('forbidden', 'only an owner may change a name')
-    return await shop.people.changeOwn(person, () => ({ name: parseNewName(name) }))
-  }),
+  action(
+    'name',
+    ['name'],
+    async ({ name }, { shop, person, staff }) => {
+      if (!hasPermission(staff, 'system')) throw new SoukError('forbidden', 'only an owner may change a name')
+      return await shop.people.changeOwn(person, () => ({ name: parseNewName(name) }))
+    },
+    { isSensitive: true },
+  ),
   action('password', ['current', 'password'], async ({ current, password }, visit) => {
     // The current password is the fresh login.
     await verifyPassword(visit, { email: visit.person.email, password: current }, t('the password is wrong'))

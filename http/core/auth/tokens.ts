@@ -48,7 +48,7 @@ export type SessionClaims = {
 /** The most verified session tokens that are cached. Together they take a few megabytes. */
 const verifiedMax = 10_000
 /** The length limit of a token. Longer input is rejected without verification. */
-const tokenLengthMax = 2_000
+export const tokenLengthMax = 2_000
 
 /** Returns the token `VERSION.PAYLOAD.SIGNATURE…`, with one signature per signing key during a rotation. */
 export function signToken(signer: TokenSigner, label: Label, payload: object): string {

@@ -7,15 +7,18 @@
 
 import { hash } from 'node:crypto'
 import type { Context } from 'hono'
+import { tokenLengthMax } from '../auth/tokens.ts'
 import type { AppContext, AppRequest } from '../context.ts'
 import { costs } from '../server/rate-limits/costs.ts'
 import { admit, type Handler } from '../server/rate-limits/metering.ts'
 
 const cookieStart = 'souk_link_'
 const cookieMaxAgeSeconds = 86_400
-/** How many links a browser keeps. With `tokenPattern`, they take at most half of a proxy's usual 8 kB. */
+/** How many links a browser keeps. */
 export const linksMax = 6
-const tokenPattern = /^[\w.-]{1,600}$/
+/** Their tokens take at most half of a proxy's usual 8 kB. A token grows with each key of the cluster. */
+const totalLengthMax = 3_600
+const tokenPattern = /^[\w.-]+$/
 const idPattern = /^[\w-]{22}$/
 
 function createCookie({ shop, context }: AppRequest, name: string, token: string): string {
@@ -41,12 +44,16 @@ function redirect(request: AppRequest, token: string): Response {
     Location: url.pathname + url.search,
     'Cache-Control': 'no-store',
   })
-  if (!tokenPattern.test(token)) return response
+  if (token.length > tokenLengthMax || !tokenPattern.test(token)) return response
   const name = cookieStart + id
   const others = listCookies(request).filter((other) => other !== name)
   response.headers.append('Set-Cookie', createCookie(request, name, token))
-  for (const oldest of others.slice(0, 1 - linksMax))
-    response.headers.append('Set-Cookie', createCookie(request, oldest, ''))
+  let totalLength = token.length
+  for (const [index, other] of others.toReversed().entries()) {
+    totalLength += shop.cookies.read(context, other)?.length ?? 0
+    if (index + 1 >= linksMax || totalLength > totalLengthMax)
+      response.headers.append('Set-Cookie', createCookie(request, other, ''))
+  }
   return response
 }
 

@@ -1,6 +1,6 @@
 /** The tokens of links leave the address bar. */
 
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { linksMax } from '../../../../http/core/routes/link-tokens.ts'
 import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
@@ -45,6 +45,18 @@ test('neither the URL nor the cookie opens the page alone', async () => {
 test('links can’t fill a browser with cookies', async () => {
   const visitor = new Shopper((await stockedShop()).app)
   for (let count = 0; count <= linksMax; count++) await visitor.open(`/verify-email?token=t${count}`)
-  await visitor.open(`/verify-email?token=${'a'.repeat(601)}`)
+  await visitor.open(`/verify-email?token=${'a'.repeat(2_001)}`)
   expect(visitor.cookieHeader.match(/(?<==)\w+/g)).toEqual(['t1', 't2', 't3', 't4', 't5', 't6'])
+  for (const letter of 'abc') await visitor.open(`/verify-email?token=${letter.repeat(1_500)}`)
+  expect(visitor.cookieHeader.match(/(?<==)\w/g)).toEqual(['b', 'c'])
+})
+
+test('a link opens while the cluster secret has several keys', async () => {
+  const sign = signer.sign.bind(signer)
+  const formerKeys = ['a', 'b', 'c'].map((letter) => letter.repeat(43))
+  const spy = vi.spyOn(signer, 'sign').mockImplementation((...given) => [...sign(...given), ...formerKeys])
+  onTestFinished(() => spy.mockRestore())
+  const { app } = await stockedShop()
+  const { token } = await invite(app, 'Ada', 'owner')
+  expect((await new Shopper(app).open(`/admin/new-password?token=${token}`)).status).toBe(200)
 })

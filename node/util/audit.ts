@@ -79,7 +79,9 @@ function listFields(value: unknown): Map<string, unknown> {
   const named = Map.groupBy(value as Record<string, unknown>[], (item) =>
     namingFields.flatMap((field) => (typeof item?.[field] === 'string' ? item[field] : [])).join(' '),
   )
-  const toKey = (name: string, index: number): string => (index > 0 || !name ? `${name}#${index + 1}` : name)
+  // A name with `#` gets a number too, so that it can't take another object's key and hide its changes.
+  const toKey = (name: string, index: number): string =>
+    index > 0 || !name || name.includes('#') ? `${name}#${index + 1}` : name
   return new Map(
     [...named].flatMap(([name, items]) => items.map((item, index) => [toKey(name, index), item])),
   )

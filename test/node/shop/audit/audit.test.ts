@@ -123,3 +123,8 @@ test('a page of large entries ends early, and the next continues it', async () =
     'ba',
   ])
 })
+
+test('the name of one object in a list hides no change of another', () => {
+  const list = (price: number) => [{ name: 'Post' }, { name: 'Post', price }, { name: 'Post#2' }]
+  expect(diffValues(list(5), list(0))).toEqual([{ field: 'Post#2.price', before: '5', after: '0' }])
+})

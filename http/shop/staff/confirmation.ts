@@ -40,6 +40,7 @@ function formHtml(request: SessionRequest, { action, fields }: Prompt): Html {
 function render(request: SessionRequest, prompt: Prompt): View {
   const body = html`${prompt.message}
     <p>${t('This change needs a recent login. What you entered is kept, except for files.')}</p>
+    <p>${t('Confirm only if you have just made this change yourself.')}</p>
     ${formHtml(request, prompt)}`
   return { ...narrowView(t('Confirm it’s you'), body), scripts: [passkeyScript] }
 }

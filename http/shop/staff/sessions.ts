@@ -24,13 +24,12 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
   const offsetMs = shop.node.clusterTime.calendarMs() - shop.node.clusterTime.nowMs()
   const time = (atMs: number) => relativeTime(shop, new Date(atMs + offsetMs).toISOString())
   const rows = sessions.map(({ id, staff, address, browser, loggedInAtMs, usedAtMs }) => [
-    html`${staff.name}<small>${staff.kind === 'person' ? '' : label(actorKinds, staff.kind)}</small>`,
-    html`<code>${address}</code><small><code>${browser}</code></small>`,
-    time(loggedInAtMs),
-    time(usedAtMs),
+    html`${staff.name}<small>${staff.kind === 'person' ? '' : label(actorKinds, staff.kind)}</small>
+      <code class="breakable">${address}</code><small><code class="breakable">${browser}</code></small>`,
+    html`${time(usedAtMs)}<small>${t('Login')}: ${time(loggedInAtMs)}</small>`,
     id === current ? t('This session') : buttonForm(action, t('End session'), 'secondary', hidden({ id })),
   ])
-  const heads = [t('Name'), t('IP address'), t('Login'), t('Last used'), t('Sessions')]
+  const heads = [t('Name'), t('Last used'), t('Sessions')]
   return html`${listTable('list', heads, rows, t('No other sessions.'))}`
 }
 

@@ -35,7 +35,7 @@ export const apiKeyRecords = defineRecords({
   idField: 'name',
   countMax: keysMax,
   secretFields: [],
-  toAudited: ({ name, role, ends }) => ({ subject: name, fields: { role, ends } }),
+  toAudited: ({ name, role, ends, by }) => ({ subject: name, fields: { role, ends, by } }),
 })
 
 /** The day of each API key's last use. It is stored apart from the keys, so their updates never conflict. */

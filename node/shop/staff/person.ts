@@ -53,9 +53,16 @@ export const personRecords = defineRecords({
   countMax: 100,
   secretFields: ['password'],
   // What a login changes is left out.
-  toAudited: ({ name, role, passwordHash, passkeys }: Person) => ({
+  toAudited: ({ name, email, role, passwordHash, passkeys, invitation }: Person) => ({
     subject: name,
-    fields: { name, role, password: passwordHash, passkeys: passkeys.length || null },
+    fields: {
+      name,
+      email,
+      role,
+      password: passwordHash,
+      passkeys: passkeys.length || null,
+      invitation: invitation?.expiresAt ?? null,
+    },
   }),
 })
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/features.ts'
 import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { hire } from '../../staff.ts'
+import { createKey, hire, invite, skip, toEmail } from '../../staff.ts'
 import { contact, mailingShop, order } from '../mail/mailbox.ts'
 
 function call(app: TestNode, path: string, request: TestRequest = {}) {
@@ -72,10 +72,34 @@ test('it has who hired and removed a person, without the password', async () => 
   const { json, text } = await call(app, 'audit-log?type=staff')
   expect(json['items']).toMatchObject([
     { action: 'staff.deleted', subject: 'Pat', actor: { kind: 'admin-token' } },
-    { action: 'staff.updated', actor: { id }, changes: [{ field: 'password', after: null }] },
-    { action: 'staff.created', changes: [{ after: 'Pat' }, { after: 'packer' }] },
+    {
+      action: 'staff.updated',
+      actor: { id },
+      changes: [
+        { field: 'password', after: null },
+        { field: 'invitation', after: null },
+      ],
+    },
+    {
+      action: 'staff.created',
+      changes: [{ after: 'Pat' }, { after: toEmail('Pat') }, { after: 'packer' }, { field: 'invitation' }],
+    },
   ])
   expect(text).not.toContain('scrypt')
+})
+
+test('it has who renewed an invitation, and who took a key over', async () => {
+  const app = await mailingShop()
+  const [{ client }, { id }] = [await hire(app, 'Ada', 'owner'), await invite(app, 'Bo', 'owner')]
+  await createKey(app, 'till', 'reader', await createKey(app, 'erp'))
+  skip(app, 1_000)
+  await client.post(`/admin/staff/${id}/reset`, {})
+  await client.post('/admin/keys/till/adopt', {})
+  const readLast = async (type: string) => (await app.node.audit.list({ type, limit: 1 })).items
+  expect([...(await readLast('staff')), ...(await readLast('api-key'))]).toMatchObject([
+    { subject: 'Bo', actor: { name: 'Ada' }, changes: [{ field: 'invitation' }] },
+    { subject: 'till', actor: { name: 'Ada' }, changes: [{ field: 'by', before: 'erp', after: 'Ada' }] },
+  ])
 })
 
 test('each export but the catalog’s is recorded', async () => {

@@ -138,8 +138,7 @@ export class StaffSessions {
     const session = this.find(token)
     if (session === null) return null
     const isPoll = context.req.method === 'GET' && context.req.header('hx-request') !== undefined
-    // The first request always counts, so that no session works without being listed.
-    if (isPoll && node.sessionUses.lastUsedAtMs(session.id) > 0) return session
+    if (isPoll) return session
     const key = apiKeys.list().find(({ id }) => id === session.staff.id)
     if (key !== undefined) apiKeys.recordUse(key)
     node.sessionUses.record({
@@ -152,7 +151,7 @@ export class StaffSessions {
     return session
   }
 
-  /** Returns the sessions that have opened a page and not ended, the last used first. */
+  /** Returns the sessions that have not ended, the last used first. */
   list(): ListedSession[] {
     const listed = this.#deps.node.sessionUses.list().flatMap(({ claims: json, ...use }) => {
       const { data: claims } = claimsSchema.safeParse(JSON.parse(json))

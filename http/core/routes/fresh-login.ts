@@ -4,6 +4,7 @@
  */
 
 import type { Context } from 'hono'
+import { minuteMs } from '../../../node/util/durations.ts'
 import { assert, SoukError } from '../../../node/util/errors.ts'
 import type { Staff } from '../auth/roles.ts'
 import { freshLoginMs, type StaffSession } from '../auth/staff-sessions.ts'
@@ -23,6 +24,11 @@ const confirmationCookie = 'souk_admin_confirmed'
 const parameter = 'confirming'
 /** The prefix of the held fields. */
 const prefix = 'form.'
+/**
+ * How long a prompt can be answered. Otherwise somebody could leave one on a forgotten screen, and its owner
+ * would later confirm a change that they never saw.
+ */
+export const promptLifetimeMs = 3 * minuteMs
 
 /** A request of a session. */
 export type SessionRequest = AppRequest & { readonly session: StaffSession }
@@ -69,7 +75,11 @@ function promptView(request: SessionRequest, held: FormValues | null, message: C
   const { pathname, searchParams } = new URL(request.context.req.url)
   searchParams.set(parameter, 'true')
   const entries = Object.entries(held ?? {}).map(([name, text]) => [prefix + name, text])
-  const fields = { ...Object.fromEntries(entries), [parameter]: held === null ? 'page' : 'form' }
+  const fields = {
+    ...Object.fromEntries(entries),
+    [parameter]: held === null ? 'page' : 'form',
+    expiresAtMs: String(request.shop.node.clusterTime.nowMs() + promptLifetimeMs),
+  }
   const action = `${pathname}?${searchParams.toString()}`
   return { ...getConfirmation(request).render(request, { action, fields, message }), status: 401 }
 }
@@ -93,6 +103,12 @@ async function isPrompt(context: Context): Promise<boolean> {
 async function confirm(request: SessionRequest, run: () => PageResult): Promise<View | Response> {
   const { shop, context, session } = request
   const typed = await readForm(context)
+  const isOpen = shop.node.clusterTime.nowMs() < Number(typed['expiresAtMs'])
+  if (!isOpen)
+    throw new SoukError(
+      'conflict',
+      'the confirmation took too long, and nothing was changed; go back and try again',
+    )
   const entries = Object.entries(typed).filter(([name]) => name.startsWith(prefix))
   const fields = Object.fromEntries(entries.map(([name, text]) => [name.slice(prefix.length), text]))
   const held = typed[parameter] === 'form' ? fields : null

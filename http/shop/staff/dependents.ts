@@ -18,7 +18,7 @@ export function dependentsNotice({ apiKeys }: AppContext, grantor: Pick<Staff, '
     ...invited.map(({ name }) => html`<li>${t('Invitation for {name}', { name })}</li>`),
   ]
   const text = t(
-    'If you end this access or lower its role, the following ends too. To keep a key, open it and take it over first.',
+    'If you end or reset this access, or lower its role, the following ends too. To keep a key, open it and take it over first.',
   )
   return html`<div class="notice warning">
     <p>${text}</p>

@@ -56,6 +56,8 @@ export async function enter(
 ): Promise<Response> {
   // A full disk must not keep operators out.
   await shop.auth.staffSessions.end(shop.auth.readStaffToken(context)).catch(ignoreExpected)
+  // This lists the session, so that it can be ended even if it never opens a page.
+  shop.auth.staffSessions.use(context, token)
   return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
 }
 

@@ -158,7 +158,7 @@ export class ApiKeys {
     for (const key of keys) if (outlasts(key.ends, ends)) batch.put(apiKeyRecords, { ...key, ends })
   }
 
-  /** Returns the keys and invitations that end with a key, or when a person is no longer an owner. */
+  /** Returns the keys and invitations that end with a key, or with an owner's role or login. */
   findDependents(grantor: Pick<Staff, 'kind' | 'id'>): Dependents {
     return findDependents(this.#records, grantor)
   }

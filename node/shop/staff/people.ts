@@ -35,6 +35,12 @@ function hasOwner(people: readonly Person[], id: string): boolean {
   return people.some((one) => one.id === id && one.role === 'owner')
 }
 
+/** Returns whether an owner is no longer one in `after`, or has lost their login by a reset. */
+function losesOwnership({ id, role, passwordHash }: Person, after: readonly Person[]): boolean {
+  const isReset = passwordHash !== null && after.some((one) => one.id === id && one.passwordHash === null)
+  return role === 'owner' && (isReset || !hasOwner(after, id))
+}
+
 /** Checks the rules that hold for every change of the list. */
 function checkRules(before: readonly Person[], after: readonly Person[]): void {
   const isOwnerLeaving = before.some((one) => isJoinedOwner(one) && !hasOwner(after, one.id))
@@ -151,7 +157,8 @@ export class People {
   }
 
   /**
-   * Ends a person's password, passkeys, sessions and links, and invites them again.
+   * Ends a person's password, passkeys, sessions and links, and invites them again. The login may have been
+   * stolen, so the keys and invitations that depend on an owner end too.
    * @throws `not-found`, `conflict` or `forbidden`
    */
   async reset(id: string, by: Staff): Promise<Person> {
@@ -160,6 +167,9 @@ export class People {
     const cleared = { passwordHash: null, passkeys: [], invitation: this.#createInvitation(by) }
     return await this.#changePerson(id, ({ version }) => {
       requireGrantor(this.#needs.records, by)
+      // The new invitation would outlast the key that made it.
+      if (findDependents(this.#needs.records, { kind: 'person', id }).keys.some((key) => key.id === by.id))
+        throw new SoukError('conflict', 'this reset would revoke your own key; take the key over first')
       return { ...cleared, version: version + 1 }
     })
   }
@@ -241,9 +251,8 @@ export class People {
       for (const { id } of before.people)
         if (people.every((person) => person.id !== id)) batch.delete(personRecords, id)
       for (const person of people) if (!before.people.includes(person)) batch.put(personRecords, person)
-      for (const { id, role } of before.people)
-        if (role === 'owner' && !hasOwner(people, id))
-          endAccess(batch, findDependents(records, { kind: 'person', id }))
+      for (const { id } of before.people.filter((person) => losesOwnership(person, people)))
+        endAccess(batch, findDependents(records, { kind: 'person', id }))
       settings.edit(batch, staffSetting, () => own)
       return { ...own, people }
     })

@@ -4,7 +4,7 @@ import { featureParts } from '../../../../http/features.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../../fixtures/checkout.ts'
-import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, type TestNode } from '../../../fixtures/shop.ts'
 import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
 
 function expectTexts(text: string | undefined, ...parts: string[]): void {
@@ -44,7 +44,7 @@ test('the confirmation has totals, how to pay, and a link that opens the order i
     'Payment reference: S-000001',
     'https://shop.example/withdraw',
   )
-  const page = await fetchFrom(
+  const page = await followLink(
     app,
     /https:\/\/shop\.example(\/orders\/\S+)/.exec(mail?.text ?? '')?.[1] ?? '',
   )
@@ -230,7 +230,7 @@ test('an uploaded photo stands beside its item, on the order’s page and attach
   const photo = mail?.attachments.find(({ contentType }) => contentType === 'image/jpeg')
   expect(await sharp(photo?.content).metadata()).toMatchObject({ format: 'jpeg', width: 112, height: 112 })
   expect(mail?.html).toContain(`src="cid:${photo?.cid}"`)
-  const page = await fetchFrom(
+  const page = await followLink(
     app,
     /https:\/\/shop\.example(\/orders\/\S+)/.exec(mail?.text ?? '')?.[1] ?? '',
   )

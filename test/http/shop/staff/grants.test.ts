@@ -76,6 +76,20 @@ test('an owner’s operator keys end with them, unless another owner took them o
   expect(listKeys(app)).toEqual(['deploy', 'till'])
 })
 
+test('resetting an owner’s login ends their operator keys and invitations', async () => {
+  const { app } = await startShop()
+  const [ada, bo] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
+  await bo.client.post('/admin/keys', { name: 'till', role: 'packer', key: 'till' })
+  const { text } = await bo.client.post('/admin/keys', { name: 'spare', role: 'operator', key: 'spare' })
+  const headers = { authorization: `Bearer ${/souk_[\w-]{20,}/.exec(text)?.[0]}` }
+  const invited = await invite(app, 'Eve', 'owner', headers)
+  expect((await fetchFrom(app, `${staffPath}/${bo.id}/reset`, { headers, json: {} })).status).toBe(409)
+  await ada.client.post(`/admin/staff/${bo.id}/reset`, {})
+  expect(listKeys(app)).toEqual(['till'])
+  expect(await openLink(app, invited)).toBe(gone)
+  expect(app.node.people.get(bo.id).invitation).toMatchObject({ by: ada.id })
+})
+
 test('a new admin token ends the invitations of the old one, and leaves its keys', async () => {
   const { app } = await startShop()
   const [invited, headers] = [await invite(app, 'Eve', 'owner'), await createKey(app, 'erp')]

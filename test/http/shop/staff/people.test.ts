@@ -223,8 +223,8 @@ test('guessing reveals no address, changes no record, and does not lock the owne
   for (let count = 0; count < loginFailuresMax; count += 1)
     expect(await guess('Ada', 'wrong', '203.0.113.1')).toEqual(await guess('Eve', 'wrong', '203.0.113.1'))
   expect((await guess('Ada', password, '203.0.113.1')).status).toBe(429)
-  expect((await guess('Ada', password, '203.0.113.2')).status).toBe(303)
   expect(write).not.toHaveBeenCalled()
+  expect((await guess('Ada', password, '203.0.113.2')).status).toBe(303)
 })
 
 test('links arrive by e-mail, a reset ends all sessions, and an outsider can cause few e-mails', async () => {

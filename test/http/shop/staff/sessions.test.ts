@@ -3,6 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { entriesPerDayMax } from '../../../../http/core/auth/access-log.ts'
 import { freshLoginMs, idleTimeoutsMs } from '../../../../http/core/auth/staff-sessions.ts'
+import { promptLifetimeMs } from '../../../../http/core/routes/fresh-login.ts'
 import { features } from '../../../../http/features.ts'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
@@ -42,11 +43,13 @@ test('a session ends when idle, by role, and its use at one node counts at all',
   const other = apps[1]!
   const [owner, packer] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
   const pass = (ms: number) => apps.forEach((at) => skip(at, ms))
+  await vi.waitFor(() => expect(other.node.sessionUses.list()).toHaveLength(2), waitMs)
+  const usesAtLogin = other.node.sessionUses.list()
   pass(idleTimeoutsMs.owner - freshLoginMs)
   const write = vi.spyOn(app.node.records, 'write')
   for (let count = 0; count < 5; count += 1) expect(await isLoggedIn(owner.client)).toBe(true)
   expect(write).toHaveBeenCalledOnce()
-  await vi.waitFor(() => expect(other.node.sessionUses.list()).toHaveLength(1), waitMs)
+  await vi.waitFor(() => expect(other.node.sessionUses.list()).not.toEqual(usesAtLogin), waitMs)
   pass(hourMs)
   expect(await isLoggedIn(owner.client, other)).toBe(true)
   pass(idleTimeoutsMs.owner)
@@ -57,7 +60,7 @@ test('a session ends when idle, by role, and its use at one node counts at all',
   expect(await isLoggedIn(packer.client)).toBe(false)
 })
 
-test('a page that polls keeps no session alive, and polling hides none from the list', async () => {
+test('a page that polls keeps no session alive', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const headers = { ...client.headers(), 'hx-request': 'true' }
@@ -74,7 +77,7 @@ test('people list and end their own sessions, and owners everybody’s', async (
   const { app } = await startShop()
   const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
   const [{ client: phone }, operator] = [await logIn(app, 'Pat'), await AdminClient.at(app)]
-  for (const client of [ada.client, pat.client, phone, operator]) await isLoggedIn(client)
+  // None of them has opened a page yet.
   await vi.waitFor(() => expect(app.node.sessionUses.list()).toHaveLength(4), waitMs)
   const listIds = async (client: AdminClient, path: string) =>
     [...(await client.get(path)).text.matchAll(/name="id" value="([\w-]{36})"/g)].map(([, id]) => id!)
@@ -124,6 +127,16 @@ test('every sensitive page asks an old login to confirm, and the typed form then
   const { authorization } = await createKey(app, 'other', 'reader')
   expect((await answer(operator, text, { secret: authorization.slice('Bearer '.length) })).status).toBe(401)
   expect((await answer(operator, text, { secret: adminToken })).status).toBe(303)
+})
+
+test('a prompt that was left on the screen makes no change', async () => {
+  const { app } = await startShop()
+  const { client } = await hire(app, 'Ada', 'owner')
+  skip(app, freshLoginMs)
+  const asked = await client.post('/admin/staff/new', { name: 'Eve', email: toEmail('Eve'), role: 'owner' })
+  skip(app, promptLifetimeMs)
+  expect((await answer(client, asked.text, { secret: password })).status).toBe(409)
+  expect(app.node.people.list()).toHaveLength(1)
 })
 
 test('a handler can ask for a fresh login because of its body, as the import of snippets does', async () => {

@@ -83,6 +83,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
       'node/shop/redirects/redirect.ts',
+      'node/util/image-types.ts',
     ],
     'only letters whose case is settled are converted': ['node/shop/quotes/tax-rate.ts'],
     'a code is normalized before it is proposed, and commands compare it exactly': [

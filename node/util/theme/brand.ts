@@ -2,14 +2,13 @@
 
 import { z } from 'zod'
 import type { FieldError } from '../field-errors.ts'
-import { omitUndefined } from '../id-schemas.ts'
-import { isCleanText } from '../ids.ts'
+import { omitUndefined, text as cleanText } from '../id-schemas.ts'
 import { findTypeMismatch } from '../image-types.ts'
 import { isSameJson } from '../json.ts'
 import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>
-  z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
+  cleanText('contains invalid characters').trim().max(lengthMax)
 /** Validates a color such as `#1f6f6b`. */
 export const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
 

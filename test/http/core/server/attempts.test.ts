@@ -101,7 +101,10 @@ describe('the administrator token', () => {
     // Store endpoints are throttled too, because their response would also reveal a correct token.
     expect((await fetchFrom(app, '/api/cart', { token: adminToken, from })).status).toBe(429)
     expect(await guess(app, attackerIp(2), adminToken)).toBe(200)
-    expect(shop.logged).toMatchObject([{ level: 'warn', data: { address: from } }])
+    expect(shop.logged).toMatchObject([
+      { level: 'warn', data: { address: from } },
+      { level: 'info', message: 'left a repeated login or refusal out of the audit log' },
+    ])
     expect(JSON.stringify(shop.logged)).not.toContain('a-wrong-token')
   })
 

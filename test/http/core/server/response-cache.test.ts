@@ -78,7 +78,13 @@ describe('the response cache', () => {
   ])('%s matches the router’s response on the first, second and third request', async (path) => {
     const routed = await fetchFrom(app, path)
     const own = new Set(['date', 'content-length'])
-    const expected = Object.fromEntries([...routed.headers].filter(([name]) => !own.has(name)))
+    // The server adds these two to whatever the router or the cache returns.
+    const policy = routed.headers.get('content-security-policy')?.split('; ') ?? []
+    const expected = {
+      ...Object.fromEntries([...routed.headers].filter(([name]) => !own.has(name))),
+      'x-content-type-options': 'nosniff',
+      'content-security-policy': [...new Set(policy).add("frame-ancestors 'none'")].join('; '),
+    }
     for (let time = 0; time < 3; time += 1) {
       const { status, headers, text } = await get(path)
       const { 'content-length': length, ...others } = headers

@@ -155,10 +155,8 @@ test('long lists of collections and pages are sent in parts', async () => {
   const collections = names.map((handle) =>
     collectionSchema.parse({ handle, title: handle, description: text, sort: 'manual' }),
   )
-  const { revision } = await app.node.records.write((batch) => {
-    batch.replaceAll(pageRecords, pages, null)
-    batch.replaceAll(collectionRecords, collections, null)
-  })
+  await app.node.records.write((batch) => batch.replaceAll(collectionRecords, collections, null))
+  const { revision } = await app.node.records.write((batch) => batch.replaceAll(pageRecords, pages, null))
   const expected = {
     pages: { pages, revision },
     collections: { items: collections.map((one, index) => ({ ...one, position: index + 1 })) },

@@ -27,7 +27,7 @@ test('destructive messages from a non-member have no effect', async () => {
     cluster.incarnations().every(({ incarnation }) => incarnation.api.catalog.version() === version)
   await cluster.waitFor('all have the change', haveIt)
   for (const { incarnation } of cluster.incarnations()) {
-    expect(incarnation.api.cluster.ready()).toEqual({ ready: true, reason: 'ready' })
+    expect(incarnation.api.cluster.ready()).toEqual({ ready: true, reason: 'ready', isRemoved: false })
     expect(incarnation.api.cluster.view().members).toHaveLength(4)
   }
   expect(cluster.violations).toEqual([])

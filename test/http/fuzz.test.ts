@@ -100,8 +100,11 @@ const nonsense = fc.oneof(
     ),
 )
 
-/** The only expected log line, caused by the bearer token "x". */
-const guessed = 'received invalid API keys or admin tokens'
+/** The only expected log lines, caused by the bearer token "x". */
+const guessed = [
+  'received invalid API keys or admin tokens',
+  'left a repeated login or refusal out of the audit log',
+]
 
 test('no input causes a 500', async () => {
   const { apps, logged } = await stockedShop({ nodes: 2 })
@@ -136,7 +139,7 @@ test('no input causes a 500', async () => {
             ...(sent === null ? {} : { body: sent }),
           },
         )
-        expect(logged.filter(({ message }) => message !== guessed)).toEqual([])
+        expect(logged.filter(({ message }) => !guessed.includes(message))).toEqual([])
         expect(status).toBeLessThan(504)
         expect(status).not.toBe(500)
         expect(given.get('souk-node')).toBe('n1')

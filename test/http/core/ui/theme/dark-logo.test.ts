@@ -8,7 +8,8 @@ import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtur
 import { AdminClient } from '../../../admin-client.ts'
 import { publishTheme } from '../../../shop/theme/client.ts'
 
-const toLogo = (text: string) => ({ type: 'image/svg+xml', base64: btoa(text) }) as const
+const toSvg = (text: string) => `<svg>${text}</svg>`
+const toLogo = (text: string) => ({ type: 'image/svg+xml', base64: btoa(toSvg(text)) }) as const
 const [logo, darkLogo] = [toLogo('black'), toLogo('white')]
 const put = (app: TestNode, json: object) =>
   fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json })
@@ -41,10 +42,10 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
   expect(await readDarkMode(app)).toEqual([undefined, undefined])
   await publishTheme(app, { darkMode: true })
   expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
-  expect(await submit('darkLogo', new File(['white'], 'a.gif', { type: 'image/gif' }))).toBe(400)
-  expect(await submit('darkLogo', new File(['white'], 'a.svg', { type: 'image/svg+xml' }))).toBe(303)
+  expect(await submit('darkLogo', new File([toSvg('white')], 'a.gif', { type: 'image/gif' }))).toBe(400)
+  expect(await submit('darkLogo', new File([toSvg('white')], 'a.svg', { type: 'image/svg+xml' }))).toBe(303)
   await submit('name', 'Kiln')
-  expect(await readDarkMode(app)).toEqual(['white', undefined])
+  expect(await readDarkMode(app)).toEqual([toSvg('white'), undefined])
   await submit('noDarkLogo', 'true')
   expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
 })
@@ -53,14 +54,14 @@ test('a shop with a dark background always shows the dark logo', async () => {
   const { app } = await startShop()
   await put(app, { logo, darkLogo, paper: '#111113' })
   const url = /class="brand"[^]*? src="([^"]+)"/.exec((await fetchFrom(app, '/')).text)?.[1]
-  expect((await fetchFrom(app, url!)).text).toBe('white')
+  expect((await fetchFrom(app, url!)).text).toBe(toSvg('white'))
 })
 
 test('a theme’s dark logo goes only with the theme’s logo', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-theme-'))
-  writeFileSync(join(directory.path, 'logo-dark.svg'), 'white')
+  writeFileSync(join(directory.path, 'logo-dark.svg'), toSvg('white'))
   expect(() => readTheme(directory.path)).toThrow('needs a logo for light mode')
-  writeFileSync(join(directory.path, 'logo.svg'), 'black')
+  writeFileSync(join(directory.path, 'logo.svg'), toSvg('black'))
   const { brand: theme } = readTheme(directory.path)
   expect(resolveBrand(theme, {})).toMatchObject({ logo, darkLogo })
   expect(resolveBrand(theme, { logo: toLogo('own') }).darkLogo).toBeUndefined()

@@ -45,7 +45,7 @@ test('staff find the old orders on the dashboard, and release them one by one or
 test('the page of an expired order offers to reopen it, and the customer is told', async () => {
   const { app, cluster, buy, api, clerk } = await setUp()
   const { id } = await buy()
-  cluster.setClusterTime(2 * hourMs)
+  cluster.setClusterTime(1.5 * hourMs)
   await app.host.parts.log.submit(expireOrder, { order: id })
   expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('Reopen order')
   expect((await clerk.post(`/admin/orders/${id}`, { status: 'reopened', key: 'k' })).status).toBe(303)

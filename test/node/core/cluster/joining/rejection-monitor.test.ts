@@ -53,7 +53,7 @@ test('a member serves while its only accepting peer restarts and a third has ano
   const before = cluster.violations.length
   other.kill()
   await cluster.runFor(5_000)
-  expect(one.api.cluster.ready()).toEqual({ ready: true, reason: 'ready' })
+  expect(one.api.cluster.ready()).toEqual({ ready: true, reason: 'ready', isRemoved: false })
   other.start()
   await cluster.runFor(20_000)
   expect(one.api.cluster.ready().ready).toBe(true)

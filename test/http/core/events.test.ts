@@ -4,19 +4,17 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { combineFeatures, type Feature } from '../../../http/core/feature.ts'
 import { featureParts, features } from '../../../http/features.ts'
+import { eventTypes } from '../../../node/api.ts'
 
 const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
 const draft = () => null
 
-test.each(features.flatMap(({ events }) => events?.subject ?? []))(
-  'the node does not start without the JSON of %s events',
-  (subject) => {
-    const without = features.map(({ events, ...rest }) =>
-      events === undefined || events.subject === subject ? rest : { ...rest, events },
-    )
-    expect(() => combineFeatures(without)).toThrow(`a feature has \`events\` for ${subject}.`)
-  },
-)
+// A node starts without a format, so that a feature can be taken out.
+test('the shipped features have the JSON of all events', () => {
+  const subjects = features.flatMap(({ events }) => events?.subject ?? [])
+  const missing = eventTypes.filter((type) => !subjects.some((subject) => type.startsWith(`${subject}.`)))
+  expect(missing).toEqual([])
+})
 
 test.each<[string, Partial<Feature>]>([
   ['event subject order', { events: { subject: 'order', fields: {}, serialize: () => ({}) } }],

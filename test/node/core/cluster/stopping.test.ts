@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-const stopping = { ready: false, reason: 'this node is being stopped' }
+const stopping = { ready: false, reason: 'this node is being stopped', isRemoved: false }
 
 test('a stopping node is not ready, transfers leadership, and takes no new users', async () => {
   const cluster = await startCluster({ nodes: 3 })

@@ -40,7 +40,8 @@ async function forward(
 ): Promise<NodeResponse> {
   const [host, port] = node.split(':')
   const { connection: _hop, ...passed } = headers
-  const forwarded = { 'x-forwarded-for': socket.remoteAddress, 'x-forwarded-proto': 'http' }
+  // Shoppers also use the shipped balancers, which serve HTTPS, and the scheme decides the names of cookies.
+  const forwarded = { 'x-forwarded-for': socket.remoteAddress, 'x-forwarded-proto': 'https' }
   return await new Promise((resolve, reject) => {
     let wasSent = false
     const request = openRequest({

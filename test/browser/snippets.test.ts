@@ -184,16 +184,17 @@ describe('snippets', needs(chromium), () => {
         return frame
       }
       history.replaceState(null, '', '/admin/products')
-      // This document has no content security policy.
-      const { contentWindow: helper } = await load('/healthz')
+      const { contentWindow: helper } = document.body.appendChild(document.createElement('iframe'))
       const statuses = []
       for (const from of [window, helper])
         for (const options of [{}, { mode: 'no-cors' }, { cache: 'force-cache' }, { method: 'POST' }])
           statuses.push((await from.fetch('/admin/snippets/new', options)).status)
       window.opened = ['/admin', '/checkout', '/login'].map((path) => open(path))
-      return { statuses: [...new Set(statuses)], framed: (await load('/admin')).contentDocument }
+      // In a frame, a response that is no page would give a document without the page's policy.
+      const framed = [(await load('/admin')).contentDocument, (await load('/healthz')).contentDocument]
+      return { statuses: [...new Set(statuses)], framed }
     })()`)
-    expect(probes).toEqual({ statuses: [403], framed: null })
+    expect(probes).toEqual({ statuses: [403], framed: [null, null] })
     // A window that is out of reach looks closed.
     await expect
       .poll(() => page.evaluate('opened.map(({ closed }) => (closed ? "closed" : "open"))'), patience)

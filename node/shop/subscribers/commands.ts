@@ -29,7 +29,16 @@ const addressSchema = subscriberSchema
   .extend({ emailKey: text().max(1_000) })
 const unconfirmed = { confirmedAt: null, unsubscribedAt: null, confirmSecret: null, request: null }
 
-/** Records a request to subscribe. Its result never depends on the address. */
+/** Deletes a request, and its address unless that has been on the list. */
+function dropRequest(subscribers: SubscriberTable, one: Subscriber): void {
+  if (one.status === 'pending') subscribers.delete(one.id, null)
+  else subscribers.update({ ...one, confirmSecret: null, request: null }, null)
+}
+
+/**
+ * Records a request to subscribe, in place of the oldest if there are too many. Its result never depends on
+ * the address.
+ */
 export const requestSubscription = command('subscriber.request', {
   level: 1,
   body: consentSchema.omit({ requestedAt: true }).extend({
@@ -38,8 +47,6 @@ export const requestSubscription = command('subscriber.request', {
     client: text().max(100),
   }),
   apply({ subscribers }: SubscriberRows, { address: { emailKey, ...address }, ...body }, { atMs }) {
-    if (subscribers.countRequests() >= requestsMax)
-      return failed('too-many-requests', 'too many requests to subscribe are unconfirmed')
     const before = subscribers.find(emailKey)
     const earlier = before?.request ?? null
     const isRepeated = earlier !== null && atMs < earlier.atMs + repeatAfterMs
@@ -56,6 +63,9 @@ export const requestSubscription = command('subscriber.request', {
         emailKey,
         event,
       )
+    // A refusal would let a few clients close the list for days. The other requests expire, and that starts
+    // the purge for this one.
+    if (subscribers.countRequests() > requestsMax) dropRequest(subscribers, subscribers.getOldestRequest()!)
     return succeeded(null)
   },
 })
@@ -151,9 +161,7 @@ export const expireRequests = command('subscriber-requests.expire', {
   apply({ subscribers, erasures }: SubscriberRows, _body, { atMs, index }) {
     const before = formatInstant(Math.max(0, atMs - requestLifetimeMs))
     const expired = subscribers.listRequestedBefore(before, requestsMax)
-    for (const one of expired)
-      if (one.status === 'pending') subscribers.delete(one.id, null)
-      else subscribers.update({ ...one, confirmSecret: null, request: null }, null)
+    for (const one of expired) dropRequest(subscribers, one)
     if (expired.length > 0) erasures.append({ index, guests: [], orders: [] })
     return succeeded(null)
   },

@@ -56,6 +56,12 @@ export class SubscriberTable {
     return this.#connection.numbers('SELECT count(*) FROM subscribers WHERE requested_at IS NOT NULL')[0]!
   }
 
+  /** Returns the subscriber with the oldest unconfirmed request, or null. */
+  getOldestRequest(): Subscriber | null {
+    const sql = 'SELECT json FROM subscribers WHERE requested_at IS NOT NULL ORDER BY requested_at, number'
+    return parse(this.#connection.one<Row>(`${sql} LIMIT 1`))
+  }
+
   /** Returns the subscribers with an unconfirmed request from before the instant `before`, oldest first. */
   listRequestedBefore(before: string, limit: number): Subscriber[] {
     const sql = 'SELECT json FROM subscribers WHERE requested_at < ? ORDER BY requested_at, number LIMIT ?'

@@ -103,7 +103,6 @@ export class SubscriberService {
 
   /**
    * Asks an address to confirm, unless it is subscribed or was just asked. The result does not tell which.
-   * @throws `too-many-requests` while too many requests are unconfirmed
    */
   async request(email: string, consent: Consent): Promise<void> {
     const body = { ...consent, address: this.#toAddress(email), confirmSecret: this.#createSecret() }

@@ -90,14 +90,19 @@ test('requests expire and are bounded, and a full list refuses members and other
   const pending = subscribers.find('2')!
   for (let count = 3; count <= requestsMax; count += 1)
     subscribers.insert({ ...pending, id: orderId(count) }, `${count}`, 'subscriber.requested')
-  for (const count of [0, requestsMax + 1])
-    expect(request(count)).toMatchObject({ code: 'too-many-requests' })
+  expect(request(requestsMax + 1)).toEqual(request(0))
+  expect(subscribers.find('1')).toMatchObject({ status: 'unsubscribed', request: null })
+  expect(subscribers.find('2')).toEqual(pending)
+  request(requestsMax + 2)
+  expect(subscribers.find('2')).toBeNull()
+  expect(subscribers.find(`${requestsMax + 2}`)?.status).toBe('pending')
+  expect(subscribers.countRequests()).toBe(requestsMax)
   machine.extraTimeMs = 3 * dayMs + hourMs
-  expect(machine.run({ kind: 'subscriber.confirm', id: orderId(2), secret: 's' }).result).toMatchObject({
+  expect(machine.run({ kind: 'subscriber.confirm', id: orderId(3), secret: 's' }).result).toMatchObject({
     value: false,
   })
   machine.run({ kind: 'subscriber-requests.expire' })
-  expect(['0', '1', '2'].map((key) => subscribers.find(key)?.status)).toEqual([
+  expect(['0', '1', '3'].map((key) => subscribers.find(key)?.status)).toEqual([
     'subscribed',
     'unsubscribed',
     undefined,

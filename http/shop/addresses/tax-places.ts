@@ -81,6 +81,18 @@ export function mayLackZero({ country, region }: Place, code: string): boolean {
   return (findRegion(country, region ?? '')?.postalPrefixPattern ?? null) === null
 }
 
+/** Returns why a code seems to have lost its zeros in a spreadsheet, or null. */
+function findZeroProblem(place: Place, code: string): Message | null {
+  if (mayLackZero(place, code))
+    return withValues('{code} may have lost its first zero; enter all five digits', { code })
+  const restored = restoreZeros(place, code)
+  if (restored === null) return null
+  return withValues('no postal code of this region begins with {code}; did you mean {restored}?', {
+    code,
+    restored,
+  })
+}
+
 function* checkPostalCodes(
   path: string,
   place: Place & { country: string },
@@ -88,14 +100,7 @@ function* checkPostalCodes(
 ): Generator<FieldError> {
   if (codes === null || !isCountry(place.country)) return
   const [code = ''] = codes.split(rangeMark)
-  const restored = restoreZeros(place, code)
-  const message =
-    restored === null
-      ? findPostalProblem(place.country, codes)
-      : withValues('no postal code of this region begins with {code}; did you mean {restored}?', {
-          code,
-          restored,
-        })
+  const message = findZeroProblem(place, code) ?? findPostalProblem(place.country, codes)
   if (message !== null) yield { path, message }
 }
 
@@ -103,10 +108,6 @@ function* checkPostalCodes(
 export function* checkTaxPlace(prefix: string, rate: TaxRate): Generator<FieldError> {
   yield* checkRegion(prefix, rate)
   yield* checkPostalCodes(`${prefix}postalPrefix`, rate, rate.postalPrefix)
-  const code = rate.postalPrefix ?? ''
-  if (!mayLackZero(rate, code)) return
-  const message = withValues('{code} may have lost its first zero; enter all five digits', { code })
-  yield { path: `${prefix}postalPrefix`, message }
 }
 
 function* checkShippingPlaces({ shippingRates }: CheckoutSettings): Generator<FieldError> {

@@ -39,6 +39,8 @@ test('places are typed by name, code or range, and survive another save', async 
 test.for([
   [{ only: 'Atlantis' }, 'only'],
   [{ only: '25999...25980' }, 'only'],
+  [{ only: '1067' }, 'only'],
+  [{ except: '1067...1099' }, 'except'],
   [{ only: 'US: Alaska' }, 'only'],
   [{ except: '2A498' }, 'except'],
   [{ except: '27498 25980' }, 'except'],

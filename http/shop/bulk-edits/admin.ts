@@ -54,29 +54,38 @@ function listEndings(shop: AppContext): [string, string][] {
   return [['', t('No rounding')], ...endings]
 }
 
-/** Renders the toolbar that changes the selected products, or all products that match the filter. */
-function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
+/** Renders the inputs that say what to change, filled with `typed`. */
+function actionInputs(shop: AppContext, typed: FormValues): Html {
+  const { action = '', value = '', ending = '', firstDay = '', lastDay = '' } = typed
   const { code: currency, locale } = getAmountFormat(shop)
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
-    ([value, name]) => [value, t('Set tax class: {name}', { name })] as const,
+    ([choice, name]) => [choice, t('Set tax class: {name}', { name })] as const,
   )
-  const choices = [...actions.map(([value, label]) => [value, t(label)] as const), ...taxActions]
-  return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
-    ${hidden(filter)}
-    <span class="count" role="status"></span>
-    ${select('action', t('Action'), choices)}
+  const choices = [...actions.map(([choice, label]) => [choice, t(label)] as const), ...taxActions]
+  return html`${select('action', t('Action'), choices, action)}
     <input
       name="value"
+      value="${value}"
       inputmode="decimal"
       autocomplete="off"
       aria-label="${t('Percentage, or amount in {currency}', { currency })}"
       placeholder="${t('e.g. -10 or {amount}', { amount: formatDecimal('12.50', locale) })}"
     />
     <span class="sale-options inline">
-      ${select('ending', t('Rounding'), listEndings(shop))}
-      <label class="inline">${t('First day')} <input type="date" name="firstDay" /></label>
-      <label class="inline">${t('Last day')} <input type="date" name="lastDay" /></label>
-    </span>
+      ${select('ending', t('Rounding'), listEndings(shop), ending)}
+      <label class="inline"
+        >${t('First day')} <input type="date" name="firstDay" value="${firstDay}"
+      /></label>
+      <label class="inline">${t('Last day')} <input type="date" name="lastDay" value="${lastDay}" /></label>
+    </span>`
+}
+
+/** Renders the toolbar that changes the selected products, or all products that match the filter. */
+function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
+  return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
+    ${hidden(filter)}
+    <span class="count" role="status"></span>
+    ${actionInputs(shop, {})}
     <button name="scope" value="ticked">${t('Preview for selected')}</button>
     <button name="scope" value="all" class="secondary outline">
       ${t('Preview for all {total, number}', { total })}
@@ -151,7 +160,7 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
   }
 }
 
-const formSchema = z.looseObject({
+const formSchema = z.object({
   action: z.string().max(100),
   value: z.string().trim().max(20).default(''),
   firstDay: z.string().max(20).default(''),
@@ -177,20 +186,22 @@ function describeAction(shop: AppContext, action: string, value: string): string
   return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))
 }
 
+/** Returns the fields of a form that say which products to change: the filter, and the selected rows. */
+function listTargetFields(form: FormValues): [name: string, value: string][] {
+  return Object.entries(form).filter(([name]) => !Object.hasOwn(formSchema.shape, name))
+}
+
+function readFilter(form: FormValues): FormValues {
+  return Object.fromEntries(listTargetFields(form).filter(([name]) => !name.startsWith('pick.')))
+}
+
 /**
  * Parses the form of a bulk product change.
  * @throws `invalid-request`
  */
 function parseBulkForm(shop: AppContext, form: FormValues) {
-  const { action, value, firstDay, lastDay, ending, scope, version, key, ...rest } = check(
-    formSchema,
-    form,
-    'form',
-  )
-  const handles = selectedIds(form)
-  const filter = Object.fromEntries(
-    Object.entries(rest as FormValues).filter(([name]) => !name.startsWith('pick.')),
-  )
+  const { action, value, firstDay, lastDay, ending, scope, version, key } = check(formSchema, form, 'form')
+  const [handles, filter] = [selectedIds(form), readFilter(form)]
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
   const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
   const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
@@ -203,7 +214,6 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
     ),
     label: describeAction(shop, action, value),
     scope,
-    filter,
     // The first submission has no catalog version and only previews. The confirmation form adds the version.
     isPreview: version === undefined,
     key,
@@ -230,12 +240,22 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
   return counted.filter((text) => text !== '').join(', ')
 }
 
+/** Renders a refused change for correction. It keeps the selection, and leads to a new preview. */
+function correctionForm(shop: AppContext, form: FormValues): Html | '' {
+  const { scope = 'all' } = form
+  if (scope === 'ticked' && selectedIds(form).length === 0) return ''
+  return html`<form method="post" action="/admin/bulk" class="correction">
+    ${hidden({ ...Object.fromEntries(listTargetFields(form)), scope })}
+    <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>
+  </form>`
+}
+
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
-  const back = (filter: FormValues): Html =>
-    html`<p><a href="/admin/products${toQueryString(filter)}">${t('Back to products')}</a></p>`
+  const listHref = `/admin/products${toQueryString(readFilter(form))}`
+  const back = html`<p><a href="${listHref}">${t('Back to products')}</a></p>`
   try {
-    const { body, label, scope, filter, isPreview, key } = parseBulkForm(shop, form)
+    const { body, label, scope, isPreview, key } = parseBulkForm(shop, form)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
@@ -251,14 +271,14 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
         </h1>
         <p role="status">${describeCounts(report, isPreview)}.</p>
         ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
-        ${differenceTable(shop, report)} ${back(filter)}`,
+        ${differenceTable(shop, report)} ${back}`,
     }
   } catch (error) {
     const isInvalid = isSoukError(error) && error.code === 'invalid-request'
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
     const retryForm = buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
     const body = html`<h1>${t('Bulk update')}</h1>
-      ${alert(describeError(error))} ${isInvalid ? '' : retryForm} ${back({})}`
+      ${alert(describeError(error))} ${isInvalid ? correctionForm(shop, form) : retryForm} ${back}`
     return { title: t('Products'), body, status: isInvalid ? 400 : 503 }
   }
 }

@@ -221,7 +221,7 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
 export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
   adminPage('catalog:write').post(path, { uploadSizeBytesMax }, async ({ shop, context, staff }) => {
-    const { id } = await getImportJobs(shop).start(async () => {
+    const receive = async () => {
       const { file, ...fields } = check(
         importFields,
         Object.fromEntries(await readMultipart(context)),
@@ -230,8 +230,9 @@ export const importPages = [
       const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
       const options = { ...fields, type, by: staff.name, role: staff.role, retainsFile: true } as const
       return await receiveImport(shop, [await file.bytes()], options)
-    })
-    return seeOther(shop, importHref(id))
+    }
+    const start = async () => seeOther(shop, importHref((await getImportJobs(shop).start(receive)).id))
+    return await attempt(start, (message) => importsView(shop, message))
   }),
   adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
     jobView(shop, await getImportJobs(shop).get(context.req.param('id') ?? '')),

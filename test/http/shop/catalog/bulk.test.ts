@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { applyPriceChange } from '../../../../http/shop/bulk-edits/actions.ts'
 import { importBatchProductsMax } from '../../../../http/shop/imports/batches.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { readFormFields } from '../../admin-client.ts'
 
 async function shop(nodes = 1) {
   const made = await stockedShop({ nodes })
@@ -191,6 +192,12 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
     { action: 'price-percent', value: '' },
   ])
     expect((await post(wrong)).status).toBe(400)
+  const sale = { q: 'lamp', scope: 'ticked', 'pick.lamp': 'on', action: 'sale-start', lastDay: '2099-01-01' }
+  const refused = await post({ ...sale, value: '150', version, key: 'k' })
+  const kept = readFormFields(refused.text, 'correction')
+  expect(kept).toEqual({ ...sale, value: '150', ending: '', firstDay: '' })
+  expect(refused.text).toContain('href="/admin/products?q=lamp"')
+  expect((await post({ ...kept, value: '15' })).text).toContain('1 product to update')
   expect((await fetchFrom(app, '/admin/bulk', { body: 'action=active', type })).headers.get('location')).toBe(
     '/admin/login?over=form',
   )

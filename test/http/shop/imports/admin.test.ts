@@ -105,3 +105,14 @@ test('staff choose the columns of an unknown file on any node, and then import i
   const { json } = await fetchFrom(one, '/api/admin/products/lamp', { headers: asAdmin })
   expect(json['variants']).toMatchObject([{ price: { amount: 10_000 } }])
 })
+
+test('a refused upload returns to its form, with the reason', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const data = new FormData()
+  data.set('key', 'k')
+  const upload = { method: 'POST', body: data, headers: clerk.headers() }
+  const response = await app.app.fetch(new Request(`${app.url}/admin/import`, upload))
+  expect(response.status).toBe(400)
+  expect(await response.text()).toMatch(/role="alert"[^]*class="[^"]*import-form/)
+})

@@ -1,4 +1,4 @@
-/** Chooses the 404s that are worth a redirect. Strangers send these URLs. */
+/** Chooses the 404s that are worth a redirect. Anybody can send these URLs. */
 
 import type { Context } from 'hono'
 import type { AppContext } from '../../core/context.ts'

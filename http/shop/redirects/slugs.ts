@@ -51,7 +51,7 @@ function toSkeleton(name: string): string {
   return toSlug(name, plainSpellings).replace(/[-_]/g, '').replace(digraph, '')
 }
 
-/** Strangers' requests compare their slugs with the same names again and again. */
+/** Anonymous requests compare their slugs with the same names again and again. */
 const knownSkeletons = new LruMap<string, string>(10_000)
 
 function getSkeleton(name: string): string {

@@ -45,7 +45,7 @@ const assertionSchema = credentialSchema.extend({
 })
 
 /**
- * Returns a challenge in base64url. It is signed, so any node can verify it, and a stranger's request stores
+ * Returns a challenge in base64url. It is signed, so any node can verify it, and an anonymous request stores
  * nothing.
  */
 export function createChallenge({ staffTokens, node }: AppContext): string {

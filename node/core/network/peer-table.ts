@@ -66,8 +66,8 @@ export class PeerTable {
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
   /**
-   * The latest rejected handshake per peer. Only dialed peers are recorded, so that strangers can't grow the
-   * map.
+   * The latest rejected handshake per peer. Only dialed peers are recorded, so that non-members can't grow
+   * the map.
    */
   readonly #rejections = new Map<MemberId, { error: SoukError; atMs: number }>()
   #removed = new Set<MemberId>()

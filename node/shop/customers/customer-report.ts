@@ -154,7 +154,7 @@ function hasNoLaterMatch(email: string, after: string): string {
     WHERE accepts(later.contact))`
 }
 
-/** Finds the latest matching contact of each address. So a stranger's later order hides no customer. */
+/** Finds the latest matching contact of each address. So another's later order hides no customer. */
 function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit: number): Slice {
   const lastSql =
     'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT 1 OFFSET ?'

@@ -39,7 +39,7 @@ function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: numbe
   return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
 }
 
-/** Each kind has its own limit, so that a stranger's statements never suppress the receipt for an order. */
+/** Each kind has its own limit, so that anonymous statements never suppress the receipt for an order. */
 function limitReceipt(
   { withdrawals }: WithdrawalRows,
   kind: 'full' | 'short',

@@ -145,7 +145,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
 }
 
 /**
- * Returns the warning for an order that a stranger may have placed in the account's name, or else nothing.
+ * Returns the warning for an order that somebody else may have placed in the account's name, or else nothing.
  */
 function doubtText(i18n: I18n, order: OrderRecord): string {
   return order.isMatchedByEmail && !isByStaff(order) && isUnpaid(order) ? i18n.t('order.matchedByEmail') : ''

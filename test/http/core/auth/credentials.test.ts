@@ -1,4 +1,4 @@
-/** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
+/** Tests every shopper credential against every kind of revocation, as listed in the accounts README. */
 
 import { expect, test } from 'vitest'
 import {

@@ -25,6 +25,13 @@ function findPaths(text: string): string[] {
   return [...named].map(([, path = '']) => path)
 }
 
+/** Returns the tests that a document names without a full path, after saying which folder they are in. */
+function findRelativeTests(text: string): string[] {
+  const folder = /^(?:Tests without a full path|The tests) are in `(test\/[\w/-]+)`/m.exec(text)?.[1]
+  const names = [...text.matchAll(/`(?!test\/)([\w/-]+\.test\.ts)`/g)].map(([, name = '']) => name)
+  return folder === undefined ? [] : names.map((name) => posix.join(folder, name))
+}
+
 /** Whether the repository has this file or folder. */
 function exists(path: string): boolean {
   return files.has(path) || [...files].some((file) => file.startsWith(`${path.replace(/\/$/, '')}/`))
@@ -36,7 +43,8 @@ test.each(documents)('every file that %s names exists', (document) => {
   const links = findLinks(text).filter((link) => !exists(posix.join(folder, link)))
   const places = ['', 'node', folder, `test/${folder}`]
   const paths = findPaths(text).filter((path) => !places.some((from) => files.has(posix.join(from, path))))
-  expect([...links, ...paths]).toEqual([])
+  const tests = findRelativeTests(text).filter((path) => !files.has(path))
+  expect([...links, ...paths, ...tests]).toEqual([])
 })
 
 /** Returns the anchors that GitHub generates for the headings. */
@@ -65,6 +73,7 @@ test('the documents are found', () => {
   )
   expect(findLinks(read('README.md'))).toContain('ARCHITECTURE.md')
   expect(findPaths(read('ARCHITECTURE.md'))).toContain('node/core/log/driver.ts')
+  expect(findRelativeTests(read('node/core/log/README.md'))).toContain('test/node/core/log/disk.test.ts')
 })
 
 test('the page on errors has every problem with its status', () => {

@@ -1,4 +1,4 @@
-/** The formatter breaks no comment, string or template, so this test holds them to its limit. */
+/** The formatter breaks no comment, string, template or document, so this test holds them to its limit. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,6 +24,16 @@ function isExempt(line: string): boolean {
   return line.length - url.length <= 40 || translated.has(text.replaceAll(/\\(['"`])/g, '$1'))
 }
 
+const isWide = (line: string): boolean => line.length > printWidth && Array.from(line).length > printWidth
+
+/** Returns the wide lines of a document, except those of a benchmark's table, and a URL on its own line. */
+function findWideProse(text: string): string[] {
+  return text
+    .replaceAll(/^<!-- bench: ([\w-]+) -->$[^]*?^<!-- bench: end of \1 -->$/gm, '')
+    .split('\n')
+    .filter((line) => isWide(line) && !/^\s*\S*https?:\/\/\S+$/.test(line))
+}
+
 function findLines(isWrong: (line: string) => boolean): string[] {
   return sources.flatMap((path) =>
     read(path)
@@ -34,8 +44,20 @@ function findLines(isWrong: (line: string) => boolean): string[] {
 
 test('no line of code is wider than the formatter’s limit', () => {
   expect(sources).toContain('scripts/souk')
-  const isWide = (line: string): boolean => line.length > printWidth && Array.from(line).length > printWidth
   expect(findLines((line) => isWide(line) && !isExempt(line))).toEqual([])
+})
+
+test('no line of a document is wider than that', () => {
+  const documents = files.filter((path) => path.endsWith('.md'))
+  expect(documents).toEqual(expect.arrayContaining(['docs/README.md', 'node/core/log/README.md']))
+  expect(documents.flatMap((path) => findWideProse(read(path)).map((line) => `${path}: ${line}`))).toEqual([])
+})
+
+test('only a generated table and a URL that cannot be wrapped may be wider', () => {
+  const row = `| ${'a '.repeat(printWidth)}|`
+  const url = `https://example.com/${'a'.repeat(printWidth)}`
+  const table = ['<!-- bench: visit -->', row, '<!-- bench: end of visit -->']
+  expect(findWideProse([...table, url, row, ...table, `See ${url}`].join('\n'))).toEqual([row, `See ${url}`])
 })
 
 test('each `@throws` starts a line', () => {

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadCommands } from '../../cli/commands.ts'
 import { listUnreadHeadings, readBlocks } from '../production/guide.ts'
-import { pageWidth } from './reference.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const wordsMax = 2_000
@@ -22,11 +21,9 @@ const listPages = (folder: string): string[] =>
 const limitedPages = listPages('').filter((path) => path.startsWith('docs/') || !path.includes('/'))
 const sources = files.filter((path) => /^(cli|node|http)\/.*\.ts$/.test(path))
 
-test.each(limitedPages)('%s is short and wrapped', (page) => {
-  const text = read(page)
-  const words = text.split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word))
+test.each(limitedPages)('%s is short', (page) => {
+  const words = read(page).split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word))
   expect(words.length).toBeLessThanOrEqual(longPages.has(page) ? Infinity : wordsMax)
-  expect(text.split('\n').filter((line) => Array.from(line).length > pageWidth)).toEqual([])
 })
 
 test.each(['merchant', 'operating', 'extending', 'internals'])(

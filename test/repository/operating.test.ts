@@ -22,7 +22,9 @@ const limitedPages = listPages('').filter((path) => path.startsWith('docs/') || 
 const sources = files.filter((path) => /^(cli|node|http)\/.*\.ts$/.test(path))
 
 test.each(limitedPages)('%s is short', (page) => {
-  const words = read(page).split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word))
+  const words = read(page)
+    .split(/\s+/)
+    .filter((word) => /[\p{L}\d]/u.test(word))
   expect(words.length).toBeLessThanOrEqual(longPages.has(page) ? Infinity : wordsMax)
 })
 

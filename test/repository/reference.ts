@@ -29,7 +29,7 @@ import { repositoryFiles, root } from './sources.ts'
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** The most characters in a line of a page. */
-export const pageWidth = 110
+const pageWidth = 110
 
 /** Wraps a paragraph or a list item. A code span stays in one line. */
 function wrap(text: string): string {

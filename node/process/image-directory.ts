@@ -84,7 +84,7 @@ export class ImageDirectory implements ImageStorage {
       })
     } catch (error) {
       if (!isCode(error, 'ENOSPC', 'EDQUOT')) throw error
-      throw new SoukError('disk-full', 'this server’s disk has no room for the image', {}, { cause: error })
+      throw new SoukError('disk-full', 'this server’s disk has no space for the image', {}, { cause: error })
     }
   }
 

@@ -18,7 +18,7 @@ export type CsvFile = Pick<DecodedFile, 'guess'> & {
   readonly isUnterminated: (line: number) => boolean
 }
 
-/** The length limit of a CSV record. It leaves room for a description with embedded images. */
+/** The length limit of a CSV record. It leaves space for a description with embedded images. */
 const recordLengthMax = 8_000_000
 /** The most columns of a file, as in a spreadsheet. */
 const columnsMax = 16_384

@@ -7,13 +7,13 @@ import type { ClientIpResolver } from './client-ip.ts'
 
 /** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
 export const connectionsMax = 10_000
-/** Connections from this machine that are never closed to make room, and that proxies can't take. */
+/** Connections from this machine that are never closed for new ones, and that proxies can't take. */
 const operatorConnectionsMax = 100
 const loopbackAddresses = ['127.0.0.1', '::ffff:127.0.0.1', '::1']
 
 type SendProgress = { sentBytes: number; sinceMs: number }
 /**
- * The connections of one IP address: how many it has, and those that may be closed to make room, oldest
+ * The connections of one IP address: how many it has, and those that may be closed for new ones, oldest
  * first.
  */
 type Holder = { count: number; readonly closable: Set<Socket> }
@@ -33,7 +33,7 @@ function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traf
 
 /**
  * Limits open connections per IP address and per node, and closes connections whose client stops reading. A
- * full node makes room at the cost of the address that holds the most.
+ * full node frees capacity at the cost of the address that holds the most.
  */
 export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver

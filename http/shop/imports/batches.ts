@@ -59,7 +59,7 @@ export type LineChange = Readonly<ImportedProduct> & {
 }
 
 /**
- * The size limit of one product's change. It is the limit of a log command, minus room for its other fields.
+ * The size limit of one product's change. It is the limit of a log command, minus space for its other fields.
  */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
 

@@ -42,8 +42,8 @@ export class DeduplicationTable {
   }
 
   /**
-   * Returns whether table `idempotency_results` has room for another row. Its first and last row numbers give
-   * its size.
+   * Returns whether table `idempotency_results` has space for another row. Its first and last row numbers
+   * give its size.
    */
   hasDayCapacity(clusterTimeMs: number): boolean {
     const sql =

@@ -25,7 +25,7 @@ const handshakeTimeoutMs = 5_000
 const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
 
 /**
- * How long `refusals()` lists a peer after a rejected handshake. If the cause persists, each redial renews
+ * How long `refusals()` lists a peer after a rejected handshake. If the cause persists, each attempt renews
  * it.
  */
 const rejectionTtlMs = 10_000

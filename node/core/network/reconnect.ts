@@ -14,7 +14,7 @@ const backoff = { minMs: 100, maxMs: 2_000 }
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000
 /**
- * The delay before redialing a peer after a rejected handshake. It is long, as the fix usually needs an
+ * The delay before reconnecting to a peer after a rejected handshake. It is long, as the fix usually needs an
  * operator.
  */
 const rejectedDelayMs = 3_000
@@ -40,7 +40,7 @@ type Target = {
   isDisconnected: boolean
 }
 
-/** Keeps this node connected to all members, redialing forever with jittered exponential backoff. */
+/** Keeps this node connected to all members, retrying forever with jittered exponential backoff. */
 export class Reconnector {
   readonly #options: ReconnectorOptions
   readonly #targets = new Map<MemberId, Target>()
@@ -111,7 +111,7 @@ export class Reconnector {
   }
 
   /**
-   * Schedules a redial after the peer's last connection closed. `wasRejected`: the handshake was rejected.
+   * Schedules a dial after the peer's last connection closed. `wasRejected`: the handshake was rejected.
    */
   onDisconnected(id: MemberId, wasRejected: boolean): void {
     const target = this.#targets.get(id)

@@ -152,7 +152,7 @@ class Libp2pTransport implements Transport {
       onReachable: (stalled, wasUnreachable) => {
         if (typeof stalled !== 'string') this.#drop(stalled)
         // Otherwise the dial has lost no packet, and is about to succeed.
-        else if (wasUnreachable) this.#redial(stalled)
+        else if (wasUnreachable) this.#reconnect(stalled)
       },
     })
   }
@@ -320,7 +320,7 @@ class Libp2pTransport implements Transport {
     this.#connections.abort(connection, reason)
   }
 
-  #redial(peer: MemberId): void {
+  #reconnect(peer: MemberId): void {
     this.#reconnector.onReachable(peer)
     this.#memberDials.get(peer)?.abort()
   }

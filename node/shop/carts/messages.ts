@@ -11,7 +11,7 @@ import { cartChangeSchema, cartViewSchema } from './cart.ts'
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
 /**
- * Most bytes of carts in one message: half a network frame, which leaves room for the other fields and for a
+ * Most bytes of carts in one message: half a network frame, which leaves space for the other fields and for a
  * last cart that crosses the limit.
  */
 const cartsSizeBytesMax = frameSizeBytesMax / 2

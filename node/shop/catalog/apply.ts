@@ -129,7 +129,7 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
 }
 
 /**
- * Deletes a product under its previous handle. Returns false, and does nothing, if the version has no room
+ * Deletes a product under its previous handle. Returns false, and does nothing, if the version has no space
  * for the new one.
  */
 function removeRenamed(batch: Batch, before: Row, after: Row): boolean {

@@ -21,7 +21,7 @@ const numberingName = 'invoices.numbering'
  * billion times.
  */
 const seriesDigits = 8
-/** A page ends at this size. It leaves room in one RPC response for the document that crosses the limit. */
+/** A page ends at this size. It leaves space in one RPC response for the document that crosses the limit. */
 const pageSizeBytesMax = 1_000_000
 /** The filters of a list, most selective first, with their indexes. */
 const filters = [

@@ -14,7 +14,7 @@ import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 
 /**
- * A list of many kinds of products offers only its most used options. A narrower list has room for the
+ * A list of many kinds of products offers only its most used options. A narrower list has space for the
  * others.
  */
 const menusMax = 6

@@ -103,7 +103,7 @@ async function loadSelection(shop: AppContext, ids: string | undefined) {
 
 const packer = administrator('shipments:write')
 
-/** The endpoints that get orders out of the door. */
+/** The endpoints that ship orders. */
 export const shipmentRoutes = [
   packer.post('/api/admin/orders/{id}/shipments', {
     ...orderChangeSpec,

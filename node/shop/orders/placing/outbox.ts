@@ -13,7 +13,7 @@ import { proposeLateRefusal, proposeOrder, type OrderResult } from './propose.ts
 const attemptTimeoutMs = 5_000
 /**
  * The most pending orders that the outbox tracks in memory. Further ones wait in their carts until there is
- * room.
+ * space.
  */
 const trackedOrdersMax = 10_000
 

@@ -25,7 +25,7 @@ export const searchSlicesMax = 6
 /** Marks a cursor that is within the pass `customer`. */
 const customerPrefix = 'c_'
 /**
- * A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the
+ * A page of orders ends at this size. It leaves space in one RPC response for the order that crosses the
  * limit.
  */
 const pageSizeBytesMax = 2_000_000

@@ -2,7 +2,13 @@ import { expect, test } from 'vitest'
 import { defineApplication } from '../../../node/core/application.ts'
 import type { AnyCommand, Command } from '../../../node/core/log/commands.ts'
 import type { LogRows } from '../../../node/core/log/rows.ts'
-import { createStateMachine, replace, type CommandBody, settingWrite } from '../../fixtures/stores.ts'
+import {
+  createStateMachine,
+  memberJoin,
+  replace,
+  type CommandBody,
+  settingWrite,
+} from '../../fixtures/stores.ts'
 import { root } from '../../repository/sources.ts'
 import { compareLogs, loadRules, type Rules } from './compare.ts'
 
@@ -27,9 +33,10 @@ function changeRule(isChanged: (has: boolean) => boolean): Rules {
   return { ...base, application: defineApplication({ featureLevel: change.level, modules }) }
 }
 
-function compare(tree: Rules) {
+function compare(tree: Rules, first: readonly CommandBody[] = []) {
   const connection = Reflect.get(createStateMachine().shop, 'connection') as InstanceType<Rules['Connection']>
   const bodies: CommandBody[] = [
+    ...first,
     { kind: 'records.write', ...settingWrite('brand', '{}') },
     { kind: 'catalog.write', changes: [replace('lamp')], by: 'test' },
   ]
@@ -47,6 +54,20 @@ test('a rule that has changed without a branch is found, with its command', () =
 
 test('a rule that has changed behind a branch passes', () => {
   expect(compare(changeRule((has) => has))).toMatchObject({ entries: 2, differences: [] })
+})
+
+test('a log ends where a test of the base has finalized the next level', () => {
+  const level = featureLevel + 1
+  const upgrade: CommandBody[] = [
+    { kind: 'member.update', id: memberJoin('n1').id, level },
+    { kind: 'upgrade.finalize', level },
+  ]
+  const { differences, uncovered } = compare(
+    changeRule((has) => has),
+    upgrade,
+  )
+  expect(differences).toEqual([])
+  expect(uncovered).not.toContain('upgrade.finalize')
 })
 
 test('the commands that no log covers are named', () => {

@@ -113,6 +113,11 @@ class Voter {
     }
   }
 
+  /** Returns the cluster's feature level. */
+  level(): number {
+    return this.#shop.clusterLevel()?.level ?? 1
+  }
+
   readRow([table, ...values]: readonly [string, ...string[]]): unknown {
     const { key, columns } = this.#tables.get(table)!
     const where = key.map((column) => `${column} IS ?`).join(' AND ')
@@ -133,7 +138,7 @@ function extendsResult(base: unknown, tree: unknown): boolean {
   return Object.entries(base).every(([name, value]) => extendsResult(value, Reflect.get(tree, name)))
 }
 
-/** Replays each log until it ends or the trees differ. */
+/** Replays each log until it ends, leaves the base's feature level, or the trees differ. */
 export function compareLogs(base: Rules, tree: Rules, logs: Iterable<RecordedLog>): Comparison {
   const tables = listTables(base)
   const { commands } = base.application
@@ -145,6 +150,8 @@ export function compareLogs(base: Rules, tree: Rules, logs: Iterable<RecordedLog
     using before = new Voter(base, image, tables, written)
     using after = new Voter(tree, image, tables, written)
     for (const { command, index } of entries) {
+      // A test of upgrades pretends to have the next level, whose rules only a later tree has.
+      if (before.level() > commands.featureLevel) break
       counts.entries += 1
       written.clear()
       const isParsed = 'command' in commands.parse(command)

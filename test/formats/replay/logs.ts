@@ -1,8 +1,17 @@
 /** Gets the logs that a tree's own tests and simulations produce. */
 
-import { spawnSync } from 'node:child_process'
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
 import type { Command } from '../../../node/core/log/commands.ts'
@@ -19,6 +28,8 @@ const runs = [
   ['sim', '--', '--seeds', '3', '--quiet'],
 ]
 
+const outputName = 'output.txt'
+
 function record(root: string, directory: string): void {
   console.error('replay: recording the logs of the base’s tests; this happens once, and takes minutes')
   // The directory gets its name last, so that an interrupted recording is never used.
@@ -30,20 +41,29 @@ function record(root: string, directory: string): void {
     NODE_OPTIONS: `--import=${new URL('recorder.ts', import.meta.url).href}`,
     SOUK_REPLAY_DIRECTORY: partial,
   }
+  using stack = new DisposableStack()
+  const output = stack.adopt(openSync(join(partial, outputName), 'a'), closeSync)
+  const options: SpawnSyncOptions = { cwd: root, env, stdio: ['ignore', output, output] }
   for (const args of runs) {
-    const { status, signal } = spawnSync('npm', ['run', '-s', ...args], { cwd: root, env, stdio: 'ignore' })
+    const { status, signal } = spawnSync('npm', ['run', '-s', ...args], options)
     if (signal !== null) throw new Error(`the recording was ended by ${signal}`)
     // A failed test has still produced a valid log, and `compareLogs` reports commands that are missing.
-    if (status !== 0) console.error(`replay: some of the base’s tests failed: npm run ${args.join(' ')}`)
+    if (status !== 0)
+      console.error(`replay: some of the base’s tests failed; see ${join(directory, outputName)}`)
   }
   renameSync(partial, directory)
+}
+
+/** Returns the directory that keeps the logs of the tree in `root`. Without it, they are recorded again. */
+export function getLogDirectory(root: string): string {
+  return join(root, 'node_modules/.cache/replay')
 }
 
 /**
  * Yields the distinct logs of the tree in `root`. The first call for a tree runs its tests to record them.
  */
 export function* readLogs(root: string): Generator<RecordedLog> {
-  const directory = join(root, 'node_modules/.cache/replay')
+  const directory = getLogDirectory(root)
   if (!existsSync(directory)) record(root, directory)
   // Every voter of a cluster has recorded the same commands, and many tests begin alike.
   const seen = new Set<string>()

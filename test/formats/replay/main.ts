@@ -9,7 +9,7 @@ import { findBase } from '../../../bench/trees.ts'
 import { root } from '../../repository/sources.ts'
 import { compatibleRelease } from '../releases.ts'
 import { compareLogs, loadRules, type Difference } from './compare.ts'
-import { readLogs } from './logs.ts'
+import { getLogDirectory, readLogs } from './logs.ts'
 
 const excerptLength = 160
 
@@ -44,7 +44,10 @@ for (const [kind, own] of Map.groupBy(differences, ({ command }) => command.body
 if (differences.length > 0)
   console.log('Keep the old rule behind rows.supports. See docs/internals/compatibility.md.')
 if (uncovered.length > 0)
-  console.log(`No test of the base lets these commands succeed: ${uncovered.join(', ')}`)
+  console.log(
+    `No test of the base lets these commands succeed: ${uncovered.join(', ')}\n` +
+      `If its tests have failed, delete ${getLogDirectory(base.root)} to record them again.`,
+  )
 const isSame = differences.length === 0 && uncovered.length === 0
 console.log(`replay: ${isSame ? 'passed' : 'FAILED'}; ${entries} entries in ${logs} logs of ${base.name}`)
 process.exitCode = isSame ? 0 : 1

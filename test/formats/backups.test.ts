@@ -8,11 +8,12 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { exchange, openShopAt, readRecording, restoredAtMs } from './backups/exchanges.ts'
+import { exchange, openShopAt, readRecording, restoredAtMs, type Exchange } from './backups/exchanges.ts'
 import { releases } from './releases.ts'
 
-/** Returns a recorded body with the changes that were made on purpose. */
-function addChanges({ route, body }: { readonly route: string; readonly body?: unknown }): unknown {
+/** Returns a recorded body with the changes that were made on purpose since its release. */
+function addChanges(version: string, { route, body }: Exchange): unknown {
+  if (version !== '1.0.0-rc.1') return body
   if (route === 'GET /api/admin/month-end?month=2026-01') {
     // The balances are now those of January 31. S-000004 was paid, and another order was placed, in February.
     const changed = structuredClone(body) as { balances: { unpaid: { amount: { amount: number } } } }
@@ -32,7 +33,9 @@ test.for(releases)('a backup file of $version restores with everything that it h
     const { status, body } = await exchange(shop.fetch, recorded)
     // Where the release failed to read its own rows, this tree must succeed.
     const expected =
-      recorded.status === 500 ? { status: 200 } : { status: recorded.status, body: addChanges(recorded) }
+      recorded.status === 500
+        ? { status: 200 }
+        : { status: recorded.status, body: addChanges(version, recorded) }
     // The API only grows, so a response may have more fields. A list must have the same items.
     expect.soft({ status, body }, recorded.route).toMatchObject(expected)
   }

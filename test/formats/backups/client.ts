@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
+import { connectPayPal } from '../../fixtures/paypal/connection.ts'
 import { adminToken, fetchFrom, type Json, type TestRequest } from '../../fixtures/shop.ts'
 import { StripeConnection } from '../../fixtures/stripe/connection.ts'
 import { photo } from '../../sim/machines/image-hosts.ts'
@@ -12,6 +13,8 @@ export type Shop = Awaited<ReturnType<typeof openShopAt>>
 
 /** The shop's account at Stripe. */
 export const stripe = new StripeConnection()
+/** The shop's account at PayPal. */
+export const paypal = connectPayPal()
 /** What only the holder of a secret can ask. */
 export const privateReads: ApiRequest[] = []
 /** The shop that `open` has started last. */
@@ -20,7 +23,8 @@ export let shop: Shop
 /** Sends a request below /api/, by default as the admin, and asserts that it succeeds. */
 export async function call(route: string, json?: unknown, more: TestRequest = {}): Promise<Json> {
   const [method = '', path = ''] = route.split(' ')
-  const replaces = /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout)/
+  const replaces =
+    /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout|invoice|alerts)/
   const headers = { 'idempotency-key': randomUUID(), ...(replaces.test(route) && { 'if-match': '*' }) }
   const response = await fetchFrom(shop.app, `/api/${path}`, {
     method,
@@ -38,9 +42,9 @@ export function importCsv(body: string, query = ''): Promise<Json> {
   return call(`POST admin/import${query}`, undefined, { type: 'text/csv', body })
 }
 
-/** Starts the shop as `openShopAt` does, with Stripe, a mail server and a host of images. */
+/** Starts the shop as `openShopAt` does, with Stripe, PayPal, a mail server and a host of images. */
 export async function open(nowMs: number, file: Uint8Array | null): Promise<Shop> {
-  shop = await openShopAt(nowMs, file, { stripe: stripe.gateway, speed: 5 })
+  shop = await openShopAt(nowMs, file, { gateways: [stripe.gateway, paypal.port], speed: 5 })
   const { network } = shop.cluster
   network.hasSmtp = () => true
   network.imageHosts.respond = (url) =>

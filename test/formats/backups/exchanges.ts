@@ -6,10 +6,12 @@ import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import type { GatewayPort } from '../../../node/shop/payments/port.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'
+import { installExport } from '../../fixtures/extensions.ts'
 import { adminToken, createTestNode, type TestNode } from '../../fixtures/shop.ts'
 import { newCluster } from '../../fixtures/simulated-cluster.ts'
 import { readAttachedXml } from '../../http/shop/invoices/documents.ts'
 import { wallStartMs } from '../../sim/machines/scheduler.ts'
+import { extension } from './extension.ts'
 
 /** A request. Without `token` it is the admin's, or with `login` that account's. */
 export type ApiRequest = {
@@ -76,16 +78,21 @@ export async function exchange(fetch: Fetch, request: ApiRequest, admin = adminT
   return { ...request, status: response.status, body: await readBody(response) }
 }
 
+type ShopOptions = { gateways?: readonly GatewayPort[]; speed?: number; seed?: number }
+
 /** Starts a shop of one node at `nowMs`, from a backup unless `file` is null. Its time runs at `speed`. */
 export async function openShopAt(
   nowMs: number,
   file: Uint8Array | null,
-  { stripe, speed = 1, seed = nowMs / 100_000 }: { stripe?: GatewayPort; speed?: number; seed?: number } = {},
+  { gateways, speed = 1, seed = nowMs / 100_000 }: ShopOptions = {},
 ) {
-  const cluster = newCluster({ nodes: 1, seed, stripe })
+  const cluster = newCluster({ nodes: 1, seed, gateways })
+  const [host, loaded] = [cluster.host('n1'), [await installExport(extension)]]
+  const handleEvent: TestNode['app']['handleEvent'] = (...call) => app.app.handleEvent(...call)
+  host.ports = { ...host.ports, extensionCode: { loaded, handleEvent } }
   await cluster.runFor(nowMs - wallStartMs)
   await (file === null ? cluster.boot(60_000) : bootFromBackup(cluster, file, { nowMs }))
-  const app = createTestNode(cluster.host('n1'), { publicUrl })
+  const app = createTestNode(host, { publicUrl, extensions: loaded })
   // The node finishes the work that the backup interrupted, so that no response depends on the machine's
   // speed.
   await cluster.runFor(60_000)

@@ -19,11 +19,16 @@ import { useEveryFeature } from './shop.ts'
 /** These have rows only while a node is between two entries of one erasure, or of one checkout. */
 const transientTables = ['erasure_jobs', 'restored_intents']
 
+/** These keys of `meta` exist only after a fault, or during a restart. */
+const transientKeys = ['diverged', 'restart_lease']
+
 const adminPaths =
   `products history?limit=100 synonyms setup collections stock backorders remote-images orders/export
   invoices/export withdrawals withdrawals/export payment-methods accounts/export webhooks mail/settings staff
   staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts
-  review stripe export?format=csv shipments/pick-list audit-log?limit=100`.split(/\s+/)
+  review stripe export?format=csv shipments/pick-list audit-log?limit=100 gateways mailing-list
+  subscribers subscribers?status=pending subscribers?status=unsubscribed subscribers/export alerts/settings
+  redirects/export`.split(/\s+/)
 const publicPaths = 'products?q=light categories collections home legal payment-methods shipping-countries'
 
 function checkCoverage(file: Uint8Array): void {
@@ -34,6 +39,11 @@ function checkCoverage(file: Uint8Array): void {
     backup !== false && list(`SELECT 1 FROM ${name}`).length === 0 ? [name] : [],
   )
   assert.deepEqual(empty, transientTables, 'tables without rows')
+  const keys = Object.entries(application.layout.meta).flatMap(([key, { backup }]) =>
+    backup === false ? [] : [key],
+  )
+  const absent = new Set(keys).difference(new Set(list('SELECT key FROM meta')))
+  assert.deepEqual([...absent], transientKeys, 'keys of `meta` without a value')
   const listGolden = (name: string): string[] =>
     readFileSync(new URL(`../golden/${name}.txt`, import.meta.url), 'utf8').match(/^\S+/gm) ?? []
   const empties = new Set(listGolden('records')).difference(new Set(list('SELECT kind FROM records')))
@@ -51,7 +61,7 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
     return exchanges.at(-1)!.body as Json
   }
   for (const { id } of (await get('orders?limit=100'))['items']!)
-    for (const part of ['notes', 'stripe']) await get(`orders/${id}/${part}`)
+    for (const part of ['notes', 'stripe', 'gateways']) await get(`orders/${id}/${part}`)
   // A PDF takes long to render, and depends only on its document, so one of each sort suffices.
   const invoices: readonly Json[] = (await get('invoices?limit=100'))['items']!
   const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure }) =>
@@ -61,6 +71,7 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
   for (const month of ['2026-01', '2026-02'])
     for (const path of ['month-end?', 'month-end/export?', 'month-end/export?table=taxes&'])
       await get(`${path}month=${month}`)
+  await get('month-end?year=2026')
   return exchanges
 }
 
@@ -72,6 +83,8 @@ async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): P
   }
   const get = (path: string) => send({ route: `GET /api/admin/${path}` })
   for (const path of adminPaths) await get(path)
+  // The next numbers have the random id of the restored cluster.
+  Reflect.deleteProperty(await get('invoice-numbers'), 'next')
   for (const path of publicPaths.split(' ')) await send({ route: `GET /api/${path}`, token: '' })
   for (const request of privateReads) await send(request)
   for (const { id } of (await get('customers'))['items']!) await get(`customers/${id}`)
@@ -80,6 +93,7 @@ async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): P
   for (const filter of [
     'open=on-hold',
     'open=shipped-unpaid',
+    'open=unresolved',
     'payment=paid',
     'q=licht',
     'email=urs@example.org',
@@ -112,9 +126,12 @@ async function continueBooks(fetch: Fetch): Promise<Exchange[]> {
   return exchanges
 }
 
-/** Leaves out what a restore changes: it holds orders and their documents for review, without a deadline. */
+/**
+ * Leaves out what a restore changes: it holds orders and their documents for review, without a deadline, and
+ * it happens on a later day.
+ */
 function omitReview(exchanges: readonly Exchange[]): unknown {
-  const fields = new Set(['holds', 'payBy', 'held', 'withheld'])
+  const fields = new Set(['holds', 'payBy', 'held', 'withheld', 'asOf'])
   return JSON.parse(JSON.stringify(exchanges), (key, value: unknown) => (fields.has(key) ? undefined : value))
 }
 

@@ -1,23 +1,24 @@
 /** Two months of a shop that uses every feature, with a restore between them. All its secrets are made up. */
 
-import { randomUUID } from 'node:crypto'
+import assert from 'node:assert/strict'
 import sharp from 'sharp'
+import { recoveryCodesSetting } from '../../../http/shop/setup/recovery.ts'
 import { acmeSetting } from '../../../node/ops/certificates/state.ts'
 import { themeDefaultsSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { buyerContact } from '../../fixtures/invoices.ts'
 import { until } from '../../fixtures/real-cluster.ts'
-import { adminToken, fetchFrom, followLink, guest, stock } from '../../fixtures/shop.ts'
-import { signEvent } from '../../fixtures/stripe/connection.ts'
-import { company, seller, transfer } from '../../http/shop/invoices/documents.ts'
+import { fetchFrom, guest, stock } from '../../fixtures/shop.ts'
+import { Shopper } from '../../fixtures/shopper.ts'
+import { seller, transfer } from '../../http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
 import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
+import { correctOrders, one, order, payOnline, sell, sellWithPayPal, sellWithStripe, usd } from './orders.ts'
 
-const usd = (amount: number) => ({ amount, currency: 'USD' })
 const erika = { email: 'erika.m@example.org', password }
 const farFuture = '2099-01-01T00:00:00.000Z'
-const one = [{ line: 0, quantity: 1 }]
+
 async function setUpCatalog(): Promise<void> {
   await call('POST admin/sample', { discounts: ['WELCOME'] })
   await call('POST admin/setup/skip', { step: 'storefront', skipped: true })
@@ -25,15 +26,17 @@ async function setUpCatalog(): Promise<void> {
   const create = { width: 64, height: 48, channels: 3, background: 'teal' } as const
   const png = await sharp({ create }).png().toBuffer()
   const { src } = await call('POST admin/images', undefined, { type: 'image/png', body: new Uint8Array(png) })
+  const image = { src, alt: 'Tea', focalPoint: { x: 20, y: 70 } }
   const measurement = { quantityValue: 250, quantityUnit: 'g', referenceValue: 1, referenceUnit: 'kg' }
   const tea = { sku: 'TEA', options: { Size: 'S' }, price: usd(799), taxClass: 'reduced', weightGrams: 260 }
   const product = {
     title: 'Tea',
-    images: [{ src, alt: 'Tea' }],
+    images: [image],
     seoTitle: 'Green tea',
     metadata: { erp: '7' },
   }
-  const variants = [{ ...tea, barcode: '4006381333931', unitPriceMeasurement: measurement }]
+  const scheduledSale = { price: usd(599), startsAt: '2098-01-01T00:00:00.000Z', endsAt: farFuture }
+  const variants = [{ ...tea, barcode: '4006381333931', unitPriceMeasurement: measurement, scheduledSale }]
   const tin = { sku: 'TIN', options: { Size: 'L' }, price: usd(1_499) }
   await call('PUT admin/products/tea', { ...product, variants: [...variants, tin] })
   await call('POST cart/items', { sku: 'TIN', quantity: 1 }, await keepGuest())
@@ -46,7 +49,7 @@ async function setUpCatalog(): Promise<void> {
   await call('POST admin/products/bulk', { ...sale, catalogVersion })
   await call('DELETE admin/products/secret')
   const changes = [
-    { sku: 'LAMP', quantity: 90, expectedQuantity: '*' },
+    { sku: 'LAMP', quantity: 190, expectedQuantity: '*' },
     { sku: 'SHIRT-M', quantity: 1, expectedQuantity: '*', allowsOversell: true },
   ]
   await call('POST admin/stock', { changes })
@@ -56,11 +59,16 @@ async function setUpCatalog(): Promise<void> {
     title: 'Light',
     filter: { categories: ['lamps'] },
     inMenu: true,
+    image,
   })
   await call('PUT admin/collections/gifts', { title: 'Gifts', products: ['tea', 'shirt'], sort: 'manual' })
   await call('PUT admin/synonyms', { groups: [['lamp', 'light']] })
   const logo = { type: 'image/png', base64: png.toString('base64') }
   await call('PUT admin/shop', { name: 'Basar', logo, footer: { text: 'Since 1990' } })
+  const guide = { handle: 'brew', title: 'Brewing', rank: 1.5, level: 'easy', day: '2026-01-20', cover: src }
+  const json = { ...guide, isPublic: true, body: '<p>Use <b>hot</b> water.</p>', products: ['tea', 'lamp'] }
+  assert.equal((await fetchFrom(shop.app, '/guides/put', { json })).status, 200)
+  privateReads.push({ route: 'POST /guides/find', json: { product: 'tea' }, token: '' })
 }
 
 async function setUpCheckout(): Promise<void> {
@@ -74,28 +82,39 @@ async function setUpCheckout(): Promise<void> {
     timeZone: 'Europe/Berlin',
     pricesIncludeTax: true,
     euVat: 'home',
-    seller,
+    seller: { ...seller, paymentTermDays: 30 },
     payWithinHours: 480,
     payOnlineWithinMinutes: 5,
     shippingRates: [
-      { name: 'DHL', countries: ['DE', 'AT', 'CH', 'CA'], price: usd(490), freeFrom: usd(30_000) },
+      { name: 'DHL', countries: ['DE', 'AT', 'CH', 'CA', 'US'], price: usd(490), freeFrom: usd(30_000) },
       { name: 'Pickup', countries: ['DE'], price: usd(0), pickup: { instructions: 'Ring twice.' } },
     ],
     taxRates: [
       { country: 'DE', rate: '19', shipping: 'goods' },
       { country: 'DE', rate: '7', taxClass: 'reduced', shipping: 'goods' },
+      { country: 'DE', rate: '21', shipping: 'goods', firstDay: '2098-01-01' },
       { country: 'CH', rate: '0', exemption },
       { country: 'CA', rate: '12', parts },
     ],
+  })
+  // This many rates are kept as a table of their own.
+  const csv = Array.from({ length: 1_001 }, (_, index) => `US,IL,${62_000 + index},,9.75`).join('\n')
+  await call('POST admin/tax-rates/import', { csv })
+  await call('PUT admin/invoice-numbers', {
+    invoices: { prefix: 'RE', firstNumber: 500 },
+    creditNotes: { prefix: 'GS', firstNumber: 70 },
   })
   await call('PUT admin/payment-methods', {
     bankTransfer: { enabled: true, instructions: 'Name the order.', account: transfer.account },
     onDelivery: { enabled: true, countries: ['DE'] },
   })
+  const tenth = { type: 'percent', percent: '10' }
   for (const discount of [
     { code: 'WELCOME', value: { type: 'percent', percent: '12.5' }, oncePerCustomer: true },
     { code: 'FIVE', value: { type: 'amount', amount: usd(500) }, usesMax: 9, endsAt: farFuture },
     { code: 'SHIP', value: { type: 'free-shipping' }, subtotalMin: usd(1_000) },
+    { code: 'GIFT', value: tenth, collections: ['gifts'], excludesReduced: true },
+    { code: 'BULK', value: tenth, automatic: true, subtotalMin: usd(35_000) },
     { code: 'GONE', value: { type: 'free-shipping' } },
   ])
     await call('POST admin/discounts', discount)
@@ -107,6 +126,10 @@ async function setUpContentAndStaff(): Promise<void> {
   await call('PUT admin/legal', { pages: { imprint: 'about' }, withdrawalFunction: 'on', withdrawalDays: 30 })
   await call('PUT admin/home', { heading: 'Welcome', collections: ['light'] })
   await call('PATCH admin/theme/draft', { css: 'h1 { color: teal }', accent: '#004466', corners: 'pill' })
+  await call('PATCH admin/theme/draft', {
+    socialLinks: ['https://social.example/basar'],
+    productRows: [{ page: 'about', tag: 'linen' }],
+  })
   await call('POST admin/theme/publish')
   await call('PATCH admin/theme/draft', { announcement: { text: 'Spring is coming' } })
   await call('PUT admin/snippets', {
@@ -132,8 +155,11 @@ async function setUpContentAndStaff(): Promise<void> {
   await call('GET admin/invoices', undefined, { token })
   privateReads.push({ route: 'GET /api/admin/discounts', token }, { route: 'GET /api/admin/keys', token })
   await call('POST admin/cluster/join-tokens', { ttlSeconds: 600 })
-  // A node's flags write these settings.
+  await call('PUT admin/alerts/settings', { addresses: ['night@example.org'] })
+  await call('POST admin/alerts/test')
+  // These settings come from the flags and the files of a host.
   const { settings } = shop.app.node
+  await settings.update(recoveryCodesSetting, () => ['made up'])
   await settings.update(brandDefaultsSetting, () => ({ description: 'Lamps and tea' }))
   await settings.update(themeDefaultsSetting, (theme) => ({ ...theme, photoRatio: 'square' as const }))
   await settings.update(acmeSetting, (state) => ({
@@ -147,39 +173,6 @@ async function keepGuest(): Promise<{ token: string }> {
   const { token } = await guest(shop.app)
   privateReads.push({ route: 'GET /api/cart', token }, { route: 'GET /api/orders', token })
   return { token }
-}
-
-/** Orders as a new guest, unless `as` is given. `staff` sends a request about the order. */
-async function order(items: Record<string, number>, more: object = {}, as?: { token: string }) {
-  const shopper = as ?? { token: (await guest(shop.app)).token }
-  for (const [sku, quantity] of Object.entries(items))
-    await call('POST cart/items', { sku, quantity }, shopper)
-  const contact = { ...buyerContact, email: `buyer-${randomUUID().slice(0, 4)}@example.org` }
-  const request = { hash: '*', contact, shippingMethod: 'DHL', paymentMethod: 'bank-transfer', ...more }
-  const placed = await call('POST orders', request, { ...shopper, from: '203.0.113.7' })
-  const staff = (route: string, json?: object) =>
-    call(route.replace(/ |$/, ` admin/orders/${placed['id']}`), json)
-  const pay = () => staff('PATCH', { status: 'paid', reference: 'bank' })
-  return { placed, shopper, staff, pay }
-}
-
-async function deliverStripeEvent(): Promise<void> {
-  const { body, signature } = signEvent(stripe.account.events.at(-1)!)
-  const headers = { 'stripe-signature': signature }
-  await call('POST stripe/webhook', undefined, { headers, type: 'application/json', body })
-}
-
-async function orderOnline() {
-  const online = await order({ LAMP: 2 }, { paymentMethod: 'online' })
-  await followLink(shop.app, String(online.placed['paymentUrl']))
-  return { ...online, session: stripe.account.sessions.at(-1)!.id }
-}
-
-async function payOnline(method?: 'debit') {
-  const online = await orderOnline()
-  const payment = stripe.account.pay(online.session, method)!
-  await deliverStripeEvent()
-  return { ...online, payment }
 }
 
 async function serveAccounts(): Promise<void> {
@@ -218,11 +211,9 @@ async function serveAccounts(): Promise<void> {
   await call('DELETE session', undefined, {
     token: String((await call('POST session', erika, other))['token']),
   })
-  privateReads.push({
-    route: 'POST /api/cart/quote',
-    json: { contact: buyerContact, discountCode: 'WELCOME' },
-    login: erika,
-  })
+  const american = { ...buyerContact, country: 'US', region: 'IL', postalCode: '62701', city: 'Springfield' }
+  for (const json of [{ contact: buyerContact, discountCode: 'WELCOME' }, { contact: american }])
+    privateReads.push({ route: 'POST /api/cart/quote', json, login: erika })
   for (const path of ['cart', 'orders', 'account/addresses'])
     privateReads.push({ route: `GET /api/${path}`, login: erika })
 
@@ -242,103 +233,45 @@ async function serveAccounts(): Promise<void> {
   await call('POST password-resets', { email: 'ida@example.org' })
 }
 
-async function sell(): Promise<void> {
-  const business = await order(
-    { LAMP: 1, TEA: 2 },
-    { contact: { ...buyerContact, ...company }, discountCode: 'FIVE' },
-  )
-  await business.staff('PATCH', { status: 'shipped' })
-  await business.staff('POST /payments', { reference: 'part', amount: usd(5_000) })
-  await business.staff('POST /credits', { reference: 'dent', amount: usd(700) })
-  await business.staff('PUT /contact', { ...buyerContact, ...company, company: 'Licht AG' })
-  const invoices = await call(`GET admin/invoices?order=${business.placed['id']}&kind=invoice`)
-  await call(`POST admin/invoices/${invoices['items']![0]!['number']}/reissue`)
-
-  const swiss = {
-    ...buyerContact,
-    email: 'urs@example.org',
-    country: 'CH',
-    postalCode: '8001',
-    city: 'Zürich',
-  }
-  const exported = await order({ 'SHIRT-S': 2 }, { contact: swiss, discountCode: 'SHIP' })
-  await exported.pay()
-  await exported.staff('PATCH', { status: 'shipped' })
-  await exported.staff('POST /exchanges', {
-    returns: one,
-    restock: true,
-    lines: [{ sku: 'SHIRT-M', quantity: 2 }],
-  })
-  const canadian = { ...swiss, country: 'CA', region: 'MB', postalCode: 'R3C 4T3', city: 'Winnipeg' }
-  const returned = await order({ LAMP: 1 }, { contact: canadian })
-  await returned.pay()
-  await returned.staff('PATCH', { status: 'shipped' })
-  await returned.staff('POST /refunds', {
-    reference: 'r',
-    lines: one,
-    shipping: true,
-    fee: usd(300),
-    isReturn: true,
-  })
-  const withdrawal = { name: 'Urs', email: swiss.email, order: returned.placed['number'], items: 'The lamp' }
-  await call('POST withdrawals', withdrawal, returned.shopper)
-  const [newest] = (await call('GET admin/withdrawals'))['items']!
-  await call(`PATCH admin/withdrawals/${newest!['id']}`, { status: 'resolved' })
-
-  const edited = await order({ TEA: 1 }, { shippingMethod: 'Pickup' })
-  const path = `admin/orders/${edited.placed['id']}`
-  const etag = (await fetchFrom(shop.app, `/api/${path}`, { token: adminToken })).headers.get('etag')!
-  const edit = {
-    lines: [
-      { line: 0, sku: 'TEA', quantity: 4 },
-      { sku: 'COURSE', quantity: 1 },
+async function runMailingList(): Promise<void> {
+  await call('PUT admin/mailing-list', { enabled: true })
+  for (const name of ['pia', 'sam']) await call('POST subscriptions', { email: `${name}@example.org` })
+  const { mails } = shop.cluster.network.mailServer
+  const pattern = /\/subscribe\/confirm\?token=\S+/
+  const { text } = await until('a link is sent', () => mails.find((mail) => pattern.test(mail.text)))
+  const subscriber = new Shopper(shop.app)
+  await subscriber.open(pattern.exec(text)![0])
+  await subscriber.send('/subscribe/confirm')
+  await call('POST admin/subscribers/import', {
+    wording: 'Signed up at the fair',
+    subscribers: [
+      { email: erika.email, confirmedAt: '2025-05-01T10:00:00Z' },
+      { email: 'left@example.org' },
+      { email: 'never@example.org', status: 'unsubscribed' },
     ],
-  }
-  await call(`PUT ${path}/lines`, edit, { headers: { 'if-match': etag } })
-  await edited.staff('POST /payments', { reference: 'too much', amount: usd(9_000) })
-  await (await order({ TEA: 1 }, { paymentMethod: 'on-delivery' })).staff('PATCH', { status: 'shipped' })
-  const regretted = await order({ TEA: 1 })
-  await call(`POST orders/${regretted.placed['id']}/cancel`, undefined, regretted.shopper)
-  await order({ TEA: 1 }, { paymentMethod: 'online' })
-  const expired = await order({ LAMP: 1 }, { paymentMethod: 'online' })
-  await shop.skip(7 * minuteMs)
-  await expired.staff('POST /reopen')
-  await expired.pay()
-  const canceled = await order({ LAMP: 1 })
-  await canceled.pay()
-  await canceled.staff('POST /cancel', { restock: true })
-  const lines = [{ sku: 'LAMP', quantity: 1, unitPrice: usd(9_999) }]
-  const byPhone = await call('POST admin/orders', { lines, contact: buyerContact, shippingMethod: 'DHL' })
-  await call(`POST admin/orders/${byPhone['id']}/payment-requests`)
+  })
+  const [left] = (await call('GET admin/subscribers?email=left@example.org'))['items']!
+  await call(`POST admin/subscribers/${left!['id']}/unsubscribe`)
 }
 
-async function sellWithStripe(): Promise<void> {
-  const { account } = stripe
-  const refunded = await payOnline()
-  await refunded.staff('POST /refunds', { reference: 'a', lines: one })
-  await until('Stripe has refunded', async () => (await refunded.staff('GET'))['refunded']!['amount'] !== 0)
-  account.refundInDashboard(refunded.payment, 150)
-  await deliverStripeEvent()
-  for (const status of ['needs_response', 'lost'] as const) {
-    account.dispute((await payOnline()).payment, status)
-    await deliverStripeEvent()
-  }
-  account.refundStatus = 'pending'
-  for (const reference of ['fails', 'stays pending']) {
-    const count = account.refunds.length
-    await (await payOnline()).staff('POST /refunds', { reference, amount: usd(1_000) })
-    const refund = await until('Stripe has the refund', () => account.refunds[count])
-    if (reference === 'fails') account.settleRefund(refund, 'failed')
-    await deliverStripeEvent()
-  }
-  await payOnline('debit')
-  await orderOnline()
+/** The owner of an address resets the password of an account that somebody else has created with it. */
+async function replaceAccount(): Promise<void> {
+  const claimed = { email: 'vera@example.org', password }
+  await call('POST accounts', claimed, await guest(shop.app))
+  await call('POST password-resets', { email: claimed.email })
+  const { mails } = shop.cluster.network.mailServer
+  const { text } = await until('the link is sent', () =>
+    mails.find((mail) => mail.to === claimed.email && mail.text.includes('/new-password?token=')),
+  )
+  await call('POST password-resets/finish', { token: readToken(text), password }, { token: '' })
+  privateReads.push({ route: 'GET /api/orders', login: claimed })
 }
 
 async function runJanuary(): Promise<Buffer> {
   await using january = await open(Date.UTC(2026, 0, 28), null)
-  for (const step of [setUpCatalog, setUpCheckout, setUpContentAndStaff, serveAccounts, sell]) await step()
-  await sellWithStripe()
+  for (const step of [setUpCatalog, setUpCheckout, setUpContentAndStaff, serveAccounts, replaceAccount])
+    await step()
+  for (const step of [sell, correctOrders, sellWithStripe, sellWithPayPal]) await step()
   const file = await takeBackup(january.app.host)
   // The restore loses this order, and Stripe keeps its payment.
   await payOnline()
@@ -360,6 +293,8 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await pay()
   await staff('POST /refunds', { reference: 'goodwill', amount: usd(250) })
   await order({ LAMP: 1, TEA: 1 }, { discountCode: 'FIVE' })
+  await (await order({ LAMP: 1, TEA: 1, 'SHIRT-S': 1 }, { discountCode: 'GIFT' })).pay()
+  await runMailingList()
   await call('DELETE session', undefined, {
     token: String((await call('POST session', erika, { token: '' }))['token']),
   })

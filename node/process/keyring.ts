@@ -18,7 +18,7 @@ const keyIdPattern = /^[A-Za-z0-9._-]{1,32}$/
 const base64Pattern = /^[A-Za-z0-9+/]+={0,2}$/
 
 /** Key purposes. Each gets its own key, derived from the secret with HKDF (RFC 5869). */
-const labels = [
+export const keyLabels = [
   'session',
   'payment',
   'order',
@@ -34,7 +34,7 @@ const labels = [
   'settings',
   'configure',
 ] as const
-type KeyLabel = (typeof labels)[number]
+type KeyLabel = (typeof keyLabels)[number]
 
 type Key = { readonly id: string; readonly secret: Buffer }
 
@@ -109,7 +109,9 @@ export class Keyring {
    */
   constructor(text: string) {
     const keys = parseKeys(text)
-    const derived = labels.map((label) => [label, keys.map(({ secret }) => derive(secret, label))] as const)
+    const derived = keyLabels.map(
+      (label) => [label, keys.map(({ secret }) => derive(secret, label))] as const,
+    )
     this.#keys = { ids: keys.map(({ id }) => id), derived: new Map(derived) }
   }
 

@@ -7,38 +7,66 @@
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
+import { decodeFrame } from '../../crdt/encoding.ts'
+import { mapNames } from '../../crdt/operations.ts'
+import { checkUpdate } from '../../crdt/updates.ts'
+import { SessionTokens } from '../../http/core/auth/tokens.ts'
+import { OrderLinks } from '../../http/shop/orders/order-links.ts'
 import { skippedSetting } from '../../http/shop/setup/checklist.ts'
 import { recoveryCodesSetting } from '../../http/shop/setup/recovery.ts'
 import { sampleSetting } from '../../http/shop/setup/sample.ts'
 import { snippetRecords } from '../../http/shop/snippets/schemas.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
+import { VoterReads } from '../../node/core/log/reads.ts'
 import { logSchema } from '../../node/core/log/schema.ts'
 import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frames.ts'
-import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
+import { fencingRecordSchema, helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { application } from '../../node/modules.ts'
 import { beaconSchema } from '../../node/ops/backup/beacons.ts'
+import {
+  createKey,
+  formatFencingPrefix,
+  formatImageStem,
+  formatStem,
+} from '../../node/ops/backup/bucket/keys.ts'
+import { entrySchema, erasureSchema } from '../../node/ops/backup/bucket/objects.ts'
 import { summarySchema } from '../../node/ops/backup/file.ts'
+import { cartCopySchema } from '../../node/ops/backup/messages.ts'
+import { subscriptions } from '../../node/ops/extensions/channel.ts'
 import { joinTokenRecords } from '../../node/ops/join-tokens/join-tokens.ts'
+import { Keyring, keyLabels } from '../../node/process/keyring.ts'
 import { collectionRecords } from '../../node/shop/collections/collection.ts'
 import { pageRecords } from '../../node/shop/content/content-page.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { apiKeyRecords, apiKeyUseRecords } from '../../node/shop/staff/api-key.ts'
 import { staffSetting, personRecords } from '../../node/shop/staff/person.ts'
+import { sessionRecords } from '../../node/shop/staff/sessions.ts'
 import { webhookRecords } from '../../node/shop/webhooks/webhook.ts'
+import type { ClusterId } from '../../node/util/ids.ts'
+import type { ImageName } from '../../node/util/image.ts'
+import { startCluster } from '../fixtures/simulated-cluster.ts'
+import { intent, orderId, otherUser, user, variantId } from '../fixtures/stores.ts'
 import { repositoryFiles, root } from '../repository/sources.ts'
 
-/** Returns the JSON Schema of the accepted input, without the descriptions. */
-function toJsonSchema(schema: z.ZodType): unknown {
+const limitKeywords = /^(m(in|ax)(imum|Length|Items)|exclusiveM(in|ax)imum|pattern|format)$/
+
+/**
+ * Returns the JSON Schema of the accepted input, without the descriptions. What `parseStored` reads has no
+ * limits.
+ */
+function toJsonSchema(schema: z.ZodType, { isStored = false } = {}): unknown {
   const { $schema: _, ...jsonSchema } = z.toJSONSchema(schema, {
     io: 'input',
     unrepresentable: 'any',
     override: ({ jsonSchema: part }) => {
       delete part.description
       if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum
+      if (isStored) for (const key of Object.keys(part)) if (limitKeywords.test(key)) delete part[key]
     },
   })
   return jsonSchema
@@ -61,6 +89,15 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
   return Object.entries(schemas).map(([name, schema]) => [name, toJsonSchema(schema)])
 }
 
+const sources = repositoryFiles()
+  .filter((path) => /^(http|node)\/.*\.ts$/.test(path))
+  .map((path) => ({ path, source: readFileSync(join(root, path), 'utf8') }))
+
+/** Returns the first group of each match in the product's files, sorted. */
+function findNames(pattern: RegExp): string[] {
+  return sources.flatMap(({ source }) => [...source.matchAll(pattern)].map(([, name]) => name!)).sort()
+}
+
 /**
  * Returns the settings that the product's files export.
  * @throws If a file keeps one to itself.
@@ -73,8 +110,7 @@ async function findSettings(): Promise<Setting<unknown>[]> {
     skippedSetting,
     sampleSetting,
   ])
-  for (const path of repositoryFiles().filter((file) => /^(http|node)\/.*\.ts$/.test(file))) {
-    const source = readFileSync(join(root, path), 'utf8')
+  for (const { path, source } of sources) {
     if (!/\bSetting<.*> =/.test(source)) continue
     expect(source, `${path} must export its settings`).not.toMatch(/^const \w+: Setting</m)
     for (const value of Object.values((await import(join(root, path))) as Record<string, Setting<unknown>>))
@@ -117,6 +153,84 @@ describe('formats', () => {
     await expectGolden('commands', [...shared, ...bodies])
   })
 
+  it('keeps the results of commands', async () => {
+    const entries = [...application.commands.byKind].flatMap(([kind, { result }]) =>
+      result === undefined ? [] : [[kind, toJsonSchema(result, { isStored: true })] as const],
+    )
+    await expectGolden('results', entries)
+  })
+
+  it('keeps the queries, and their feature levels', async () => {
+    const handle = vi.spyOn(VoterReads.prototype, 'handle')
+    onTestFinished(() => handle.mockRestore())
+    await startCluster({ nodes: 1 })
+    const queries = new Map(handle.mock.calls.map(([query]) => [query.kind, query]))
+    expect([...queries.keys()].sort()).toEqual(findNames(/(?<![.\w])query\('([\w-]+)'/g))
+    const entries = [...queries].flatMap(([kind, { level, request, response }]): [string, unknown][] => [
+      [`${kind} request`, { level, body: toJsonSchema(request) }],
+      [`${kind} response`, toJsonSchema(response, { isStored: true })],
+    ])
+    await expectGolden('queries', entries)
+  })
+
+  it('keeps the bytes and the hashes of cart documents', async () => {
+    const cart = CartDocument.create({ clientId: 1, lineage: '0123456789abcdef' })
+    const writer = writerId(user, 'first start', 0)
+    const [lamp, desk] = [variantId('lamp'), variantId('desk')]
+    const add = { kind: 'add', variant: lamp, quantity: 2, metadata: { wrap: 'red' } } as const
+    cart.edit(add, writer, requestKey(user, 'key', add))
+    const { tags, dots } = cart.checkout()
+    const terms = { total: 2_490, shippingMethod: 'Post', discountCode: 'TEN', availabilityIndex: 7 }
+    const details = { contact: { name: 'Ada', country: 'US' }, note: 'Ring twice.', metadata: { crm: '1' } }
+    cart.addIntent(intent({ tags, dots, terms, lineMetadata: [add.metadata], ...details }))
+    cart.recordOutcome(orderId(1), { status: 'placed', tags })
+    const set = { kind: 'set', variant: desk, quantity: 3 } as const
+    cart.edit(set, writer, requestKey(user, 'other key', set))
+    cart.edit({ kind: 'remove', variant: desk }, writer)
+    cart.edit({ kind: 'add', variant: lamp, quantity: 1 }, writer)
+    cart.setForwardedTo(otherUser)
+    const compacted = cart.compact({ clientId: 2, lineage: 'fedcba9876543210', hour: 490_000 })
+    const documents = Object.entries({ edited: cart, compacted })
+    const operations = documents.flatMap(
+      ([, one]) => checkUpdate(decodeFrame(one.encode()).update).operations,
+    )
+    expect(new Set(operations.map(({ map }) => map))).toEqual(new Set(mapNames))
+    await expectGolden(
+      'carts',
+      documents.map(([name, one]) => [
+        name,
+        { hash: one.contentHash(), bytes: Buffer.from(one.encode()).toString('base64') },
+      ]),
+    )
+  })
+
+  it('keeps the derived keys, and the tokens that outlast an upgrade', async () => {
+    const keyring = new Keyring(`test:${Buffer.alloc(32, 'made up').toString('base64')}`)
+    const links = new OrderLinks(keyring, 'https://shop.test', () => 0)
+    const order = { id: orderId(1), emailChangeIndex: 7 }
+    const sessions = new SessionTokens(
+      keyring,
+      () => 0,
+      () => 'cluster',
+      () => null,
+    )
+    const { token, claims } = sessions.issue(user, 7)
+    const tokens = {
+      session: token,
+      order: links.sign('order', order),
+      payment: links.sign('payment', order),
+    }
+    const payloads = Object.entries(tokens).map(([name, text]) => {
+      const [version, payload = ''] = text.split('.')
+      const json = Buffer.from(payload, 'base64url').toString().replace(claims.id, 'random')
+      const own = JSON.parse(json) as { e: unknown }
+      // A token may get another lifetime, and more claims, as a schema may get more `properties`.
+      return [`token ${name}`, { version, properties: { ...own, e: typeof own.e } }] as const
+    })
+    const keys = keyLabels.map((label) => [`key ${label}`, { signs: keyring.sign(label, 'text') }] as const)
+    await expectGolden('tokens', [...keys, ...payloads])
+  })
+
   it('keeps the settings, and the records that backups of releases have', async () => {
     const settings = await findSettings()
     // A release that rejects a newer one's field would use the setting's default.
@@ -131,9 +245,12 @@ describe('formats', () => {
       joinTokenRecords,
       pageRecords,
       personRecords,
+      sessionRecords,
       snippetRecords,
+      subscriptions,
       webhookRecords,
     ]
+    expect(kinds.map(({ kind }) => kind).sort()).toEqual(findNames(/defineRecords\(\{\s*name: '([\w-]+)'/g))
     await expectGolden(
       'records',
       kinds.map(({ kind, schema }) => [kind, toJsonSchema(schema)]),
@@ -147,8 +264,33 @@ describe('formats', () => {
     )
   })
 
-  it('keeps the files of a backup directory', async () => {
-    await expectGolden('backup', toEntries({ summary: summarySchema, beacon: beaconSchema }))
+  it('keeps the parts of a backup file, the files of a backup directory, and a bucket', async () => {
+    const schemas = toEntries({
+      summary: summarySchema,
+      cart: cartCopySchema,
+      beacon: beaconSchema,
+      entry: entrySchema,
+      erasure: erasureSchema,
+      fencing: fencingRecordSchema,
+    })
+    const id = { origin: 'a'.repeat(32) as ClusterId, cluster: 'b'.repeat(32) as ClusterId }
+    const [upload, range] = [
+      { index: 1, atMs: 2, upload: 3 },
+      { from: 1, through: 2 },
+    ]
+    const stems = {
+      full: formatStem(id, 'full', { ...upload, parts: 4, changedIndex: 5, changedAtMs: 6, erasedIndex: 7 }),
+      part: formatStem(id, 'part', { ...upload, number: 4 }),
+      log: formatStem(id, 'log', { ...range, atMs: 3, lastCrc: 4 }),
+      erased: formatStem(id, 'erased', range),
+      image: formatImageStem(id.origin, 'c'.repeat(32) as ImageName),
+      fencing: formatFencingPrefix(id.origin) + id.cluster,
+    }
+    const random = { next: () => 0, bytes: (length: number) => new Uint8Array(length) }
+    const keys = Object.entries(stems).map(
+      ([kind, stem]) => [`key ${kind}`, { key: createKey(stem, Buffer.from('content'), random) }] as const,
+    )
+    await expectGolden('backup', [...schemas, ...keys])
   })
 
   it('keeps the released migrations, apart from comments and white space', async () => {

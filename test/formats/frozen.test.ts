@@ -118,6 +118,11 @@ describe.for(frozenReleases)('for the data directories and the log of $version',
       [],
     )
   })
+
+  test('cart documents and keys are the same, and tokens have only grown', needs(history), () => {
+    expect(compare(release, 'carts', () => growth.none)).toEqual([])
+    expect(compare(release, 'tokens', () => growth.fields)).toEqual([])
+  })
 })
 
 describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $version', (release) => {
@@ -129,6 +134,9 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
     expect(
       ['frames', 'rpcs', 'topics'].flatMap((name) => compare(release, name, () => growth.fields)),
     ).toEqual([])
+    // Rows get a new choice only from a command or a rule of a later feature level, which all nodes then have.
+    const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
+    expect(['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))).toEqual([])
   })
 
   test('every new migration is additive, so that a host can go back', needs(history), () => {

@@ -27,7 +27,8 @@ const useSchema = z.object({
 /** The last recorded use of a session of the admin. */
 export type SessionUse = Readonly<z.infer<typeof useSchema>>
 
-const sessionRecords = defineRecords({
+/** The last uses of the admin's sessions. */
+export const sessionRecords = defineRecords({
   name: 'staff-sessions',
   noun: 'staff-session',
   schema: useSchema,

@@ -134,7 +134,7 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
     expect(
       ['frames', 'rpcs', 'topics'].flatMap((name) => compare(release, name, () => growth.fields)),
     ).toEqual([])
-    // Rows get a new choice only from a command or a rule of a later feature level, which all nodes then have.
+    // Rows get a new choice only at a later feature level, which all nodes then have.
     const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
     expect(['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))).toEqual([])
   })

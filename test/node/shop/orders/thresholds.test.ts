@@ -6,7 +6,9 @@
 import { expect, test } from 'vitest'
 import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { toPostalLine } from '../../../../node/shop/quotes/postal-rates.ts'
 import type { ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
+import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
 import { createStateMachine, intentLine, replace, variant } from '../../../fixtures/stores.ts'
 
 const [price, weightGrams, shipping] = [1_000, 500, 300]
@@ -89,3 +91,74 @@ test.for([
     expect(edit('ONE')).toMatchObject(result)
   },
 )
+
+const goods = { shipping: 'goods' } as const
+const exported = { exemption: { reason: 'export', note: '' } } as const
+const provincial = [
+  { name: 'GST', rate: '5' },
+  { name: 'RST', rate: '7', skipsShipping: true },
+]
+const taxRates = [
+  taxRate('DE', '19', goods),
+  taxRate('DE', '7', { taxClass: 'Reduced' }),
+  taxRate('DE', '0', { postalPrefix: '27498' }),
+  taxRate('FR', '20', { shipping: 'taxed' }),
+  taxRate('FR', '5.5', { taxClass: 'Reduced' }),
+  taxRate('ES', '21'),
+  taxRate('ES', '0', { postalPrefix: '35' }),
+  taxRate('CH', '0', { ...exported, deductsHomeTax: true }),
+  taxRate('GB', '20'),
+  taxRate('GB', '0', { postalPrefix: 'PA2' }),
+  taxRate('CA', '12', { shipping: 'taxed', parts: provincial }),
+  taxRate('US', '6.25', { region: 'IL' }),
+  taxRate('US', '9', { region: 'IL', city: 'Chicago' }),
+  taxRate('US', '10.25', { region: 'IL', postalPrefix: '60601' }),
+  taxRate('*', '0', exported),
+]
+const imported = ['60601', '62701'].map((postalPrefix) => taxRate('US', '8', { postalPrefix }))
+const illinois = { country: 'US', region: 'IL' }
+
+test.for([
+  { to: { country: 'DE' }, rates: '19 7', shipped: '19 7' },
+  { to: { country: 'DE', postalCode: '27498' }, rates: '0 0', shipped: '0' },
+  { to: { country: 'FR' }, rates: '20 5.5', shipped: '20' },
+  { to: { country: 'FR' }, euVat: 'home', rates: '19 7', shipped: '19 7' },
+  { to: { country: 'MC', postalCode: '98000' }, rates: '20 5.5', shipped: '20' },
+  { to: { country: 'AT' }, rates: '19 7', shipped: '19 7' },
+  { to: { country: 'ES', postalCode: '28001' }, rates: '21 21', shipped: '0' },
+  { to: { country: 'ES', postalCode: '35001' }, euVat: 'home', rates: '0 0', shipped: '0' },
+  { to: { country: 'CH' }, rates: '0 0', shipped: '0' },
+  { to: { country: 'GB', postalCode: 'PA2 0AB' }, rates: '0 0', shipped: '0' },
+  { to: { country: 'GB', postalCode: 'PA20 0AB' }, rates: '20 20', shipped: '0' },
+  { to: { country: 'CA' }, rates: '12 12', shipped: '5' },
+  { to: illinois, rates: '6.25 6.25', shipped: '0' },
+  { to: { ...illinois, city: 'CHICAGO' }, rates: '9 9', shipped: '0' },
+  { to: { ...illinois, city: 'Chicago', postalCode: '60601' }, rates: '10.25 10.25', shipped: '0' },
+  { to: { ...illinois, postalCode: '62701-1234' }, rates: '8 8', shipped: '0' },
+  { to: { country: 'JP' }, rates: '0 0', shipped: '0' },
+] as const)('a lamp and a book to $to have the tax rates $rates', ({ to, rates, shipped, ...more }) => {
+  const voter = createStateMachine()
+  voter.change(
+    replace('lamp', {
+      variants: [variant('lamp', 1_199), { ...variant('book', 1_071), taxClass: 'Reduced' }],
+    }),
+  )
+  voter.run({
+    kind: 'checkout.configure',
+    settings: {
+      ...initialCheckoutSettings,
+      country: 'DE',
+      pricesIncludeTax: true,
+      euVat: 'destination',
+      shippingRates: [shippingRate('Post', 495, { countries: ['*'] })],
+      taxRates,
+      postalRates: { count: imported.length, countries: ['US'], hash: 'hash' },
+      ...more,
+    },
+    postalRates: imported.map(toPostalLine).join('\n'),
+  })
+  const lines = [intentLine('lamp', 3, 1_199), intentLine('book', 1, 1_071)]
+  const { quote } = voter.place({ lines, contact: { name: 'Ada', ...to } }).order!
+  const list = (parts: readonly { rate: string }[]): string => parts.map(({ rate }) => rate).join(' ')
+  expect({ rates: list(quote!.lines), shipped: list(quote!.shipping) }).toEqual({ rates, shipped })
+})

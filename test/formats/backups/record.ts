@@ -26,7 +26,7 @@ const adminPaths =
   `products history?limit=100 synonyms setup collections stock backorders remote-images orders/export
   invoices/export withdrawals withdrawals/export payment-methods accounts/export webhooks mail/settings staff
   staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts
-  review stripe export?format=csv shipments/pick-list audit-log?limit=100 gateways mailing-list
+  review stripe export?format=csv shipments/pick-list gateways mailing-list
   subscribers subscribers?status=pending subscribers?status=unsubscribed subscribers/export alerts/settings
   redirects/export`.split(/\s+/)
 const publicPaths = 'products?q=light categories collections home legal payment-methods shipping-countries'
@@ -51,6 +51,18 @@ function checkCoverage(file: Uint8Array): void {
   const stored = new Set(list(`SELECT id FROM records WHERE kind = 'settings'`))
   const unset = new Set(listGolden('settings')).difference(stored)
   assert.deepEqual([...unset], [], 'settings without a value')
+}
+
+/** Call it before any export, which adds an entry with the time of its request. */
+async function readAuditLog(fetch: Fetch): Promise<Exchange[]> {
+  const exchanges: Exchange[] = []
+  const get = async (query: string): Promise<Json> => {
+    exchanges.push(await exchange(fetch, { route: `GET /api/admin/audit-log?limit=100${query}` }))
+    return exchanges.at(-1)!.body as Json
+  }
+  for (let page = await get(''); page['next'] !== null; ) page = await get(`&cursor=${page['next']}`)
+  for (const type of ['order', 'product', 'staff']) await get(`&type=${type}`)
+  return exchanges
 }
 
 /** Reads everything that the books depend on. */
@@ -88,7 +100,6 @@ async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): P
   for (const path of publicPaths.split(' ')) await send({ route: `GET /api/${path}`, token: '' })
   for (const request of privateReads) await send(request)
   for (const { id } of (await get('customers'))['items']!) await get(`customers/${id}`)
-  for (const type of ['order', 'product', 'staff']) await get(`audit-log?limit=100&type=${type}`)
   await get('events?limit=100')
   for (const filter of [
     'open=on-hold',
@@ -142,9 +153,11 @@ const { file, privateReads } = await useEveryFeature(async ({ fetch }) => {
 })
 checkCoverage(file)
 await using restored = await openShopAt(restoredAtMs, file, { seed: 1 })
+const auditLog = await readAuditLog(restored.fetch)
 const books = await readBooks(restored.fetch)
 assert.deepEqual(omitReview(books), omitReview(live))
 const exchanges = [
+  ...auditLog,
   ...books,
   ...(await readTheRest(restored.fetch, privateReads)),
   ...(await continueBooks(restored.fetch)),

@@ -108,6 +108,17 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   expect(shop.erasures.since(0, 99).flatMap((erasure) => erasure.guests)).toEqual(guests)
 })
 
+// The replay test records this log, but not the longer one above.
+test('the next command erases the order that the first one has left', () => {
+  const { voter, place } = openShop()
+  for (let number = 0; number <= ordersPerCommandMax; number += 1) place(number, { verdict: 'cart-changed' })
+  const countLeft = (): number => voter.shop['connection'].all('SELECT 1 FROM order_contacts').length
+  voter.run({ kind: 'account.erase', user })
+  expect(countLeft()).toBe(1)
+  voter.run({ kind: 'erasure.continue' })
+  expect(countLeft()).toBe(0)
+})
+
 test('erasing an account calls the eraseUser hook of a later module', () => {
   const erased: UserId[] = []
   const later = defineModule({

@@ -68,9 +68,9 @@ test('only its own link subscribes an address, and nothing but a new request und
   expect(holders).toEqual([cluster.primary])
 })
 
-test('requests expire and are bounded, and a full list refuses members and others alike', () => {
+/** Returns a list with the member 0, with 1 who has left and asks again, and with the request of 2. */
+function openList() {
   const machine = createStateMachine()
-  const { subscribers, erasures } = machine.shop
   const toAddress = (count: number) => ({
     id: orderId(count),
     email: `${count}@a.test`,
@@ -87,11 +87,28 @@ test('requests expire and are bounded, and a full list refuses members and other
   }))
   machine.run({ kind: 'subscribers.import', wording: 'Old shop', addresses })
   for (const count of [1, 2]) request(count)
+  return { machine, request }
+}
+
+test('requests are bounded, and a full list refuses members and others alike', () => {
+  const { machine, request } = openList()
+  const { subscribers } = machine.shop
   const pending = subscribers.find('2')!
   for (let count = 3; count <= requestsMax; count += 1)
     subscribers.insert({ ...pending, id: orderId(count) }, `${count}`, 'subscriber.requested')
   for (const count of [0, requestsMax + 1])
     expect(request(count)).toMatchObject({ code: 'too-many-requests' })
+  machine.extraTimeMs = 3 * dayMs + hourMs
+  machine.run({ kind: 'subscriber-requests.expire' })
+  expect(subscribers.countRequests()).toBe(0)
+})
+
+test('requests expire after three days', () => {
+  const { machine } = openList()
+  const { subscribers, erasures } = machine.shop
+  machine.extraTimeMs = 3 * dayMs - hourMs
+  machine.run({ kind: 'subscriber-requests.expire' })
+  expect(subscribers.countRequests()).toBe(2)
   machine.extraTimeMs = 3 * dayMs + hourMs
   expect(machine.run({ kind: 'subscriber.confirm', id: orderId(2), secret: 's' }).result).toMatchObject({
     value: false,

@@ -137,14 +137,6 @@ test('the log opens after every kind of command that it records, and names who s
       await submit('member.declare', { member: other })
       await submit('member.remove', { id: other.id })
     },
-    'upgrade.finalize': async () => {
-      const { featureLevel } = application.commands
-      const level = featureLevel + 1
-      Object.assign(application.commands, { featureLevel: level })
-      onTestFinished(() => void Object.assign(application.commands, { featureLevel }))
-      for (const each of host.parts.members.list()) await submit('member.update', { id: each.id, level })
-      await submit('upgrade.finalize', { level })
-    },
     'subscribers.import': {
       wording: 'Old shop',
       addresses: [
@@ -164,6 +156,15 @@ test('the log opens after every kind of command that it records, and names who s
     'previous-emails.erase': { changes: [] },
     'orders.erase': { orders: [id] },
     'account.erase': { user },
+    // It comes last, because the replay test ends a log at the next level.
+    'upgrade.finalize': async () => {
+      const { featureLevel } = application.commands
+      const level = featureLevel + 1
+      Object.assign(application.commands, { featureLevel: level })
+      onTestFinished(() => void Object.assign(application.commands, { featureLevel }))
+      for (const each of host.parts.members.list()) await submit('member.update', { id: each.id, level })
+      await submit('upgrade.finalize', { level })
+    },
   }
   const audited = [...application.commands.byKind.values()].filter((command) => 'audit' in command)
   expect(Object.keys(steps).sort()).toEqual(audited.map(({ kind }) => kind).sort())

@@ -39,7 +39,9 @@ import { summarySchema } from '../../node/ops/backup/file.ts'
 import { cartCopySchema } from '../../node/ops/backup/messages.ts'
 import { subscriptions } from '../../node/ops/extensions/channel.ts'
 import { joinTokenRecords } from '../../node/ops/join-tokens/join-tokens.ts'
+import { BackupKey } from '../../node/process/backup-key.ts'
 import { Keyring, keyLabels } from '../../node/process/keyring.ts'
+import { formatRecoveryFile } from '../../node/process/recovery-file.ts'
 import { collectionRecords } from '../../node/shop/collections/collection.ts'
 import { pageRecords } from '../../node/shop/content/content-page.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
@@ -264,7 +266,7 @@ describe('formats', () => {
     )
   })
 
-  it('keeps the parts of a backup file, the files of a backup directory, and a bucket', async () => {
+  it('keeps the parts of a backup file, a backup directory, a bucket, and a recovery file', async () => {
     const schemas = toEntries({
       summary: summarySchema,
       cart: cartCopySchema,
@@ -290,7 +292,11 @@ describe('formats', () => {
     const keys = Object.entries(stems).map(
       ([kind, stem]) => [`key ${kind}`, { key: createKey(stem, Buffer.from('content'), random) }] as const,
     )
-    await expectGolden('backup', [...schemas, ...keys])
+    const identity = `AGE-SECRET-KEY-1${'Q'.repeat(58)}`
+    const settings = { SOUK_BACKUP_KEY_FILE: identity, SOUK_BACKUP_TO: 's3://shop', SOUK_LOG_LEVEL: 'info' }
+    const lines = formatRecoveryFile(settings).match(/^# (Souk recovery file|SOUK_.*|Code: .*)/gm)
+    const recovery = ['recovery file', { keyId: new BackupKey(identity).id, lines }] as const
+    await expectGolden('backup', [...schemas, ...keys, recovery])
   })
 
   it('keeps the released migrations, apart from comments and white space', async () => {

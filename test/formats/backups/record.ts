@@ -60,7 +60,7 @@ async function readAuditLog(fetch: Fetch): Promise<Exchange[]> {
     exchanges.push(await exchange(fetch, { route: `GET /api/admin/audit-log?limit=100${query}` }))
     return exchanges.at(-1)!.body as Json
   }
-  for (let page = await get(''); page['next'] !== null; ) page = await get(`&cursor=${page['next']}`)
+  for (let page = await get(''); page['next'] !== null;) page = await get(`&cursor=${page['next']}`)
   for (const type of ['order', 'product', 'staff']) await get(`&type=${type}`)
   return exchanges
 }

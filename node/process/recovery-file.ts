@@ -9,8 +9,8 @@ import { UsageError, type Variables } from './command-line.ts'
 const title = '# Souk recovery file'
 /**
  * The settings that a restored shop can do without, or that may differ by host. A change of any other gives
- * the file a new code, because a restore would silently bring its old value back. Add no setting that a release
- * has, or the codes of stored files would no longer match.
+ * the file a new code, because a restore would silently bring its old value back. Add no setting that a
+ * release has, or the codes of stored files would no longer match.
  */
 const incidentalPattern = /^SOUK_(LOG_LEVEL|HTTP|HTTPS|HTTP_REDIRECT|P2P)$/
 

@@ -22,6 +22,7 @@ const shopPages = [
   '/products/shirt',
   '/cart',
   '/orders',
+  '/discount/NONE',
   '/find-order',
   '/withdraw',
   '/login',

@@ -1,12 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { quotesFeature } from '../quotes/feature.ts'
 import { discountPages } from './admin.ts'
 import { discountRoutes, discountEvents } from './api.ts'
 import { discountLink } from './link.ts'
 
 /** Discount codes. */
 export const discountsFeature = defineFeature({
+  needs: [quotesFeature],
   routes: [discountRoutes, discountPages, discountLink],
   menu: [{ section: 'products', position: 40, href: '/admin/discounts', label: msg('Discounts') }],
   events: discountEvents,

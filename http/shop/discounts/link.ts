@@ -1,21 +1,25 @@
-/**
- * The link that keeps a code in a cookie. It never looks the code up, so it tells nobody which codes exist.
- * The cart and the checkout do that, within the limit on wrong codes.
- */
+/** The link that keeps a code in a cookie, and tells the shopper whether it is valid. */
 
+import { html } from 'hono/html'
 import {
   discountCodeSchema,
   normalizeCode,
   type DiscountRefusal,
 } from '../../../node/shop/discounts/discount.ts'
-import type { AppRequest } from '../../core/context.ts'
-import { publicFile, seeOther } from '../../core/routes/page.ts'
+import { createGuestId } from '../../../node/util/ids.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { bestEffort, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { narrowView } from '../../core/ui/components.ts'
+import type { View } from '../../core/ui/layouts/layout.ts'
+import { discountRefusalText, limitGuesses } from '../quotes/codes.ts'
 import { pathCode } from './actions.ts'
 
 const cookieName = 'souk_code'
 const keptSeconds = 14 * 86_400
 const localOrigin = 'http://shop.invalid'
+/** Stands for a visitor without a session, who has used no code. */
+const newGuest = createGuestId(0, new Uint8Array(12))
 
 function createCookie({ shop, context }: AppRequest, code: string): string {
   const maxAge = code === '' ? 0 : keptSeconds
@@ -47,9 +51,47 @@ function toTarget(link: URL): string {
   return target.pathname + target.search + target.hash
 }
 
-/** The route `/discount/CODE`. */
-export const discountLink = publicFile('/discount/:code', { cost: costs.local }, (shop, context) => {
-  const code = discountCodeSchema.safeParse(pathCode(context)).data
-  const cookies = code === undefined ? [] : [createCookie({ shop, context }, code)]
-  return seeOther(shop, toTarget(new URL(context.req.url)), ...cookies)
+/**
+ * Checks a code for an empty cart.
+ * @throws `too-many-requests`, `no-primary`
+ */
+async function checkCode(visit: Visit, code: string) {
+  const user = visit.shopper?.claims.user
+  return await limitGuesses(visit, user, async () => {
+    const found = await visit.shop.node.discounts.check(code, 0, user ?? newGuest)
+    return { discountRefusal: 'reason' in found ? found : null }
+  })
+}
+
+function codeView(
+  { i18n, node }: AppContext,
+  code: string,
+  refusal: DiscountRefusal | null,
+  next: string,
+): View {
+  const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, node.catalog.currency().code)
+  const text = isFinalRefusal(refusal) ? reason : i18n.t('discount.kept', { code, reason })
+  const content = html`<p class="breakable">${text}</p>
+    <p><a role="button" href="${next}">${i18n.t('cart.look')}</a></p>`
+  return narrowView(i18n.t('discount.code'), content)
+}
+
+/**
+ * The route `/discount/CODE`. It shows a page of its own, because shared pages are the same for everybody.
+ * It opens the page in `redirect` at once, unless the code can't be used now.
+ */
+export const discountLink = visitors.get('/discount/:code', { cost: costs.remote }, async (visit) => {
+  const { shop, context } = visit
+  const link = new URL(context.req.url)
+  const [code, target] = [pathCode(context), toTarget(link)]
+  const checked = await bestEffort(checkCode(visit, code))
+  const refusal = checked?.discountRefusal ?? null
+  // A refused code leaves that of an earlier link in place.
+  const isKept = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
+  const cookies = isKept ? [createCookie(visit, code)] : []
+  const isUsable = refusal === null || refusal.reason === 'below-minimum'
+  // The cart checks the code again, so a check that fails only loses the confirmation.
+  if (checked === null || (isUsable && link.searchParams.has('redirect')))
+    return seeOther(shop, target, ...cookies)
+  return { ...codeView(shop, code, refusal, target), cookies }
 })

@@ -2,6 +2,7 @@
 
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { CartQuote } from './serializers.ts'
@@ -15,23 +16,36 @@ export function isFailedGuess(refusal: DiscountRefusal | null | undefined): bool
 }
 
 /**
+ * Runs the check of a code, within the limit on wrong ones.
+ * @throws `too-many-requests` after too many wrong ones
+ */
+export async function limitGuesses<Checked extends Pick<CartQuote, 'discountRefusal'>>(
+  { shop, context }: AppRequest,
+  user: UserId | undefined,
+  check: () => Promise<Checked>,
+): Promise<Checked> {
+  const { limiter } = shop
+  const client = { address: shop.clientIps.of(context), user }
+  limiter.require('discountCodes', client)
+  const checked = await check()
+  // Check again, or concurrent guesses would all be answered.
+  limiter.require('discountCodes', client)
+  if (isFailedGuess(checked.discountRefusal)) limiter.charge('discountCodes', client, 1)
+  return checked
+}
+
+/**
  * Prices a cart.
  * @throws with a code: `too-many-requests` after too many wrong ones, `no-primary`
  */
 export async function quoteWithCode(
-  { shop, context }: AppRequest,
+  visit: AppRequest,
   cart: CartView,
   request: Parameters<AppContext['node']['quotes']['quote']>[1],
 ): Promise<CartQuote> {
-  const { limiter, node } = shop
-  if (request.discountCode === undefined) return node.quotes.estimate(cart, request)
-  const client = { address: shop.clientIps.of(context), user: cart.user }
-  limiter.require('discountCodes', client)
-  const quoted = await node.quotes.quote(cart, request)
-  // Check again, or concurrent guesses would all be answered.
-  limiter.require('discountCodes', client)
-  if (isFailedGuess(quoted.discountRefusal)) limiter.charge('discountCodes', client, 1)
-  return quoted
+  const { quotes } = visit.shop.node
+  if (request.discountCode === undefined) return quotes.estimate(cart, request)
+  return await limitGuesses(visit, cart.user, () => quotes.quote(cart, request))
 }
 
 /** Returns why a code does not apply. */

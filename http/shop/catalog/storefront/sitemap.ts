@@ -23,6 +23,7 @@ const disallowedPaths = [
   '/api/',
   '/cart',
   '/checkout',
+  '/discount/',
   '/orders',
   '/find-order',
   '/suggestions',

@@ -1,6 +1,6 @@
 /** Links with a code, and automatic and limited discounts, as shoppers and staff see them. */
 
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { configure, putCode, shippingRate } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, stockedShop, type ShopOptions } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
@@ -35,31 +35,53 @@ test('a link keeps its code through browsing and registering, until the order', 
   expect(shopper.cookie('souk_code')).toBeUndefined()
 })
 
-test('a link responds alike for every code, and leads only into the shop', async () => {
+test('a link leads only into the shop', async () => {
   const { app } = await setUp()
-  const check = vi.spyOn(app.node.discounts, 'check')
   const targets = {
     'TEN?redirect=%2Fcollections%2Fsale&utm_source=a': '/collections/sale?utm_source=a',
-    'NONE?redirect=%2Fcollections%2Fsale': '/collections/sale',
     'TEN?redirect=https://other.example': '/',
     'TEN?redirect=//other.example': '/',
   }
   for (const [link, target] of Object.entries(targets)) {
     const { headers } = await fetchFrom(app, `/discount/${link}`)
     expect(headers.get('location')).toBe(target)
-    expect(headers.get('set-cookie')).toContain(`souk_code=${link.split('?')[0]}`)
+    expect(headers.get('set-cookie')).toContain('souk_code=TEN')
   }
-  expect(check).not.toHaveBeenCalled()
 })
 
-test('a wrong kept code is explained once, and counts as a guess', async () => {
+test('a link confirms its code, or refuses it and keeps the earlier one', async () => {
+  const { app, shopper, read } = await setUp()
+  await putCode(app.node, 'OLD', { endsAt: '2001-01-01T00:00:00.000Z' })
+  await putCode(app.node, 'SOON', { startsAt: '2999-01-01T00:00:00.000Z' })
+  await putCode(app.node, 'BIG', { subtotalMin: 10_000 })
+  const links = [
+    ['ten', 'We’ve saved the code TEN for your next order. Continue', 'TEN'],
+    ['OLD?redirect=/products', 'This code has expired.', 'TEN'],
+    ['NONE', 'This code doesn’t exist.', 'TEN'],
+    ['BIG', 'next order. This code requires a subtotal of at least $100.00.', 'BIG'],
+    ['SOON?redirect=/products', 'next order. This code isn’t valid until', 'SOON'],
+  ] as const
+  for (const [link, text, kept] of links) {
+    await shopper.open(`/discount/${link}`)
+    expect(read()).toContain(text)
+    expect(shopper.cookie('souk_code')).toBe(kept)
+  }
+  expect(shopper.text).toContain('role="button" href="/products"')
+})
+
+test('a wrong code is explained once, and counts as a guess in the cart and in a link', async () => {
   const budgets = { discountCodes: { shopper: { perSecond: 1e-6, burst: 3 } } }
-  const { shopper, addShirt, read } = await setUp({ http: { budgets } })
+  const { app, shopper, addShirt, read } = await setUp({ http: { budgets } })
   await addShirt()
-  await shopper.open('/discount/WRONG?redirect=/cart')
-  expect(read()).toContain('WRONG isn’t applied. This code doesn’t exist.')
+  await putCode(app.node, 'GONE')
+  await shopper.open('/discount/GONE')
+  await app.node.discounts.delete('GONE')
+  await shopper.open('/cart')
+  expect(read()).toContain('GONE isn’t applied. This code doesn’t exist.')
   expect(shopper.cookie('souk_code')).toBeUndefined()
-  for (let count = 0; count < 3; count += 1) await shopper.open(`/discount/W${count}?redirect=/cart`)
+  for (let count = 0; count < 3; count += 1) await shopper.open(`/discount/W${count}`)
+  for (const code of ['TEN', 'NONE'])
+    expect((await shopper.open(`/discount/${code}`, { follows: false })).status).toBe(303)
   await shopper.open('/discount/TEN?redirect=/cart')
   expect(read()).toMatch(/TEN isn’t applied. We can’t check .* Total \$49.00/)
 })

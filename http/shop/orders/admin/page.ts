@@ -29,7 +29,7 @@ import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billi
 import { hasZipOfOtherState, isDoubted } from '../../addresses/validation.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
-import { getRefundable, loadPaymentRecord } from '../payment/refunds.ts'
+import { loadPaymentRecord } from '../payment/refunds.ts'
 import { canChange, toVisibleOrder } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
@@ -238,7 +238,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   const next = findNextStep(shop, staff, order)
   const steps = {
     shipment: await shipCard(visit, order, state, next === 'shipment'),
-    payment: paymentCard(visit, order, state, getRefundable(shown.paymentRecord), next === 'payment'),
+    payment: paymentCard(visit, order, state, shown.paymentRecord, next === 'payment'),
   }
   const mainCards = [
     itemsTable(shop, toVisibleOrder(staff, order)),

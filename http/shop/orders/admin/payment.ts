@@ -21,7 +21,7 @@ import {
   type OrderRecord,
 } from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
-import { isPaidAtGateway } from '../../../../node/shop/payments/payment.ts'
+import { isPaidAtGateway, type PaymentRecord } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { hidden, factList } from '../../../core/ui/components.ts'
@@ -36,7 +36,7 @@ import {
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import type { Refundable } from '../payment/refunds.ts'
+import { getRefundable, type Refundable } from '../payment/refunds.ts'
 import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 
@@ -307,15 +307,21 @@ function describePayment(order: OrderRecord): string {
     : t(paymentMessages[payment])
 }
 
+/** Returns the name of a payment method, with the providers through which the customer has paid. */
+function describeMethod(method: PaymentMethod, record: PaymentRecord | null): string {
+  const used = record?.sessions.filter(({ status }) => status === 'paid' || status === 'processing') ?? []
+  const providers = [...new Set(used.map(({ provider }) => provider))].join(', ')
+  return method === 'online' && providers !== '' ? providers : t(methodLabels[method])
+}
+
 /**
  * Renders an order's money and its form. `failed` restores the input and errors of a failed submission.
- * `refundable` is what a gateway can return.
  */
 export function paymentCard(
   { shop, staff }: AdminVisit,
   order: OrderRecord,
   failed: FormState,
-  refundable: Refundable,
+  record: PaymentRecord | null,
   isNext: boolean,
 ): Html | '' {
   const { payment, paymentMethod: method, number, total } = order
@@ -325,14 +331,14 @@ export function paymentCard(
     method === undefined
       ? ''
       : html`<p>
-          ${tHtml('Payment method: <strong>{method}</strong>', { method: t(methodLabels[method]) })}
+          ${tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) })}
         </p>`
   const expiry =
     deadline === null
       ? ''
       : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
   const forms = canChange(staff, 'paid')
-    ? [formsHtml(shop, order, failed, refundable, isNext), correctionsHtml(shop, order, failed)]
+    ? [formsHtml(shop, order, failed, getRefundable(record), isNext), correctionsHtml(shop, order, failed)]
     : ''
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>

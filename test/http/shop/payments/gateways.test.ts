@@ -91,7 +91,9 @@ test('a webhook records the payment, which the admin and the API show under its 
     { gateways: [{ gateway: 'stripe' }, { mode: 'test' }] },
   ])
   const clerk = await AdminClient.at(app)
-  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('View in PayPal')
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toMatch(
+    /Payment method: <strong>PayPal<[^]*View in PayPal/,
+  )
   expect((await clerk.get(`/admin/orders/${id}/refund`)).text).toContain('refund it through PayPal')
 })
 

@@ -1,7 +1,8 @@
 /** The pages that preview and import a file of subscribers. */
 
 import { html } from 'hono/html'
-import { wordingLengthMax } from '../../../node/shop/subscribers/subscriber.ts'
+import { wordingLengthMax, type ImportedAddress } from '../../../node/shop/subscribers/subscriber.ts'
+import { toComparableEmail } from '../../../node/util/email.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { mapColumns } from '../../core/csv/columns.ts'
@@ -65,6 +66,10 @@ function summary(counts: { [label: string]: number }, skipped: readonly number[]
   ${lines && html`<p>${t('These lines have no valid address or no consent: {lines}', { lines })}</p>`}`
 }
 
+function countDistinct(addresses: readonly ImportedAddress[]): number {
+  return new Set(addresses.map(({ email }) => toComparableEmail(email))).size
+}
+
 /** Previews a file. It imports only with the columns that a preview has shown. */
 async function submit({ shop, context }: AdminVisit): Promise<View> {
   const { typed, files } = await readFormWithFiles(context)
@@ -96,8 +101,10 @@ async function submit({ shop, context }: AdminVisit): Promise<View> {
     const run = async (): Promise<View> => {
       const { addresses, skippedLines, hasStatus } = await readAddresses(file)
       if (typed['shown'] !== shown) {
-        const count = addresses.filter(({ isSubscribed }) => isSubscribed).length
-        const counts = { [t('Subscribed')]: count, [t('Unsubscribed')]: addresses.length - count }
+        // An address that the file has in both states ends as unsubscribed.
+        const leftCount = countDistinct(addresses.filter(({ isSubscribed }) => !isSubscribed))
+        const count = countDistinct(addresses) - leftCount
+        const counts = { [t('Subscribed')]: count, [t('Unsubscribed')]: leftCount }
         const warning = t('No column has the status, so these addresses count as having agreed.')
         const top = hasStatus || count === 0 ? '' : notice(warning)
         return preview(html`${top} ${summary(counts, skippedLines)}`, addresses.length > 0)

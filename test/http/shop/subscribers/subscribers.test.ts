@@ -138,6 +138,12 @@ test('staff choose the columns in a preview, and only what it has shown is impor
   expect((await readAdmin(app, 'subscribers')).json['items']).toMatchObject([{ email, wording: 'Old shop' }])
 })
 
+test('a preview counts each address once', async () => {
+  const rows = ['a@example.org,yes', 'A@example.org,yes', 'b@example.org,yes', 'b@example.org,unsubscribed']
+  const { text } = await preview(await setUp(), ['Email,Status', ...rows].join('\n'))
+  expect(text).toContain('Subscribed 1 Unsubscribed 1 Skipped 0')
+})
+
 test('a campaign service’s file keeps the time of consent, and its own status counts', async () => {
   const app = await setUp()
   await upload(app, `Email Address,OPTIN_TIME,CONFIRM_TIME\n${email},,2024-03-05 14:22:01\n`)

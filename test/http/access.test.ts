@@ -292,7 +292,9 @@ describe('the cluster', () => {
     expect(schemas).toEqual(
       expect.arrayContaining(['Cart', 'Order', 'Product', 'Session', 'Cluster', 'Problem']),
     )
-    expect((await fetchFrom(app, '/docs')).text).toContain('/api/cart/items')
+    const { text } = await fetchFrom(app, '/docs')
+    expect(text).toContain('/api/cart/items')
+    expect(text).toContain('<code>account.password-forgotten</code> has')
   })
 
   test('every response has the node name and the catalog version', async () => {

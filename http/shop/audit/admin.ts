@@ -25,8 +25,11 @@ const unfoldedLengthMax = 3_000
 const amountField =
   /(^|\.)(total|paid|refunded|credited|amount|freeFrom|subtotalMin|subtotalBelow|priceMax|(unitP|p)rice)$/
 
-function changeHtml({ i18n, node }: AppContext, { field, before, after }: FieldChange): Html {
+const instant = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/
+
+function changeHtml({ branding, i18n, node }: AppContext, { field, before, after }: FieldChange): Html {
   const format = (value: string | null): string => {
+    if (value !== null && instant.test(value) && Date.parse(value) >= 0) return branding.admin.time(value)
     const amount = amountField.test(field) ? /^(\d{1,15})( [A-Z]{3})?$/.exec(value ?? '')?.[1] : undefined
     return amount === undefined
       ? nameValue(field, value ?? '')

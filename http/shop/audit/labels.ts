@@ -94,6 +94,8 @@ export const subjects: Labels = {
   webhooks: msg('Webhooks'),
   staff: msg('Staff'),
   collections: msg('Collections'),
+  alerts: msg('Alerts'),
+  brand: msg('Storefront'),
   theme: msg('Theme'),
   'theme-draft': msg('Unpublished theme'),
   pages: msg('Pages'),

@@ -114,10 +114,12 @@ function renderBlock(palette: Palette, block: Block): string {
       return box('style="padding-top:8px"', `<table ${bareTable} width="100%">${rows.join('\n')}</table>`)
     }
     case 'panel': {
-      const style = `background-color:${palette['tint']};border-radius:8px;padding:4px 16px 16px`
+      // In dark mode, only the border sets it off from the card.
+      const border = `border:1px solid ${palette['line']};border-radius:8px`
+      const style = `background-color:${palette['tint']};${border};padding:4px 16px 16px`
       return box(
         'style="padding-top:20px"',
-        box(`class="tint" style="${style}"`, renderAll(palette, block.blocks)),
+        box(`class="tint line" style="${style}"`, renderAll(palette, block.blocks)),
       )
     }
   }

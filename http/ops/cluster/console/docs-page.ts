@@ -57,7 +57,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
   const needs = describeSecurity(operation)
   const responses = Object.entries(operation.responses).map(([status, { description, content }]) => [
     status,
-    description,
+    html`${codeHtml(description)}`,
     contentHtml(content),
   ])
   const body =
@@ -67,7 +67,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
   return html`<details class="operation">
     <summary class="breakable">
       <span class="method ${method}">${method.toUpperCase()}</span>
-      <code>${path}</code> ${operation.summary ?? ''}
+      <code>${path}</code> ${codeHtml(operation.summary ?? '')}
     </summary>
     ${needs === '' ? '' : html`<p>Requires: ${needs}</p>`}
     ${(operation.parameters ?? []).map(
@@ -75,7 +75,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
         html`<p>
           <code>${parameter.name}</code>
           <small>${parameter.in}${parameter.required === true ? ', required' : ''}</small>
-          ${schemaLink(parameter.schema)} ${parameter.description ?? ''}
+          ${schemaLink(parameter.schema)} ${codeHtml(parameter.description ?? '')}
         </p>`,
     )}
     ${body} ${table('striped', [], responses)}

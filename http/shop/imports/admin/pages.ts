@@ -6,7 +6,7 @@ import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '../../../core/routes/page.ts'
 import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
-import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { relativeTime, toSentence } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
@@ -14,7 +14,6 @@ import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns
 import { disclosure, field, type Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { imageCopyProgress, refreshLink } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
@@ -196,7 +195,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
-    ${alert(problem === null ? null : translateMessage(problem.message))}
+    ${alert(problem === null ? null : toSentence(problem.message))}
     ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)} ${columnForms(job)}
     ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}

@@ -59,10 +59,11 @@ function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const tax = sum(invoice.taxes.map((line) => line.tax))
   const taxNote =
     tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`
+  const number = html`<span class="number">${orderNumber}</span>`
   return [
     invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
     html`${buyer?.name ?? t('No name')}<small
-        ><a href="${orderHref(order)}">${t('Order {number}', { number: orderNumber })}</a></small
+        ><a href="${orderHref(order)}">${tHtml('Order {number}', { number })}</a></small
       >`,
     html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${taxNote}`,
   ]

@@ -86,6 +86,8 @@ test('it has who hired and removed a person, without the password', async () => 
     },
   ])
   expect(text).not.toContain('scrypt')
+  const page = await (await AdminClient.at(app)).get('/admin/audit-log?type=staff')
+  expect(page.text).toMatch(/Invitation valid until<\/span><\/small>\s*<ins>[A-Z][a-z]+ \d/)
 })
 
 test('it has who renewed an invitation, and who took a key over', async () => {

@@ -76,7 +76,7 @@ test('confirming an evicted preview asks for the file again and changes nothing'
   expect(response.text).toContain('type="file"')
   expect(app.node.catalog.version()).toBe(3)
   const broken = await preview(clerk, app, 'Handle\n"never closed')
-  expect((await clerk.get(broken)).text).toContain('Preview failed')
+  expect((await clerk.get(broken)).text).toMatch(/Preview failed[^]*role="alert"[^>]*>\s*The [^<]*\.\s*</)
   expect((await clerk.get('/admin')).text).not.toContain('Needs attention')
 })
 

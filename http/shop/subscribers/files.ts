@@ -82,7 +82,8 @@ export async function openAddresses(bytes: Buffer, columns: string): Promise<Csv
 
 /**
  * Reads the addresses of a file. `skippedLines` have no valid address, or a status that is neither consent
- * nor its end. A file without a status has only subscribers.
+ * nor its end. `undatedLines` are read without their time of consent, which is unreadable. A file without a
+ * status has only subscribers.
  * @throws `invalid-request` for a malformed file, or one without addresses
  */
 export async function readAddresses({ header, rows }: CsvFile) {
@@ -92,14 +93,18 @@ export async function readAddresses({ header, rows }: CsvFile) {
   if (emailColumn === undefined) throw unreadable('choose the column of the email address')
   const addresses: ImportedAddress[] = []
   const skippedLines: number[] = []
+  const undatedLines: number[] = []
   for await (const row of rows) {
     const email = emailField.safeParse(row.text(emailColumn)).data
     const status = statusColumn === undefined ? 'subscribed' : (row.text(statusColumn) ?? '').toLowerCase()
     const hasLeft = status === 'unsubscribed' || row.isFilled(leftColumn)
     const confirmedAt = readTime(row.text(confirmedColumn))
-    if (email !== undefined && (hasLeft || status === 'subscribed' || parseBoolean(status) === true))
-      addresses.push({ email, isSubscribed: !hasLeft, confirmedAt })
-    else skippedLines.push(row.line)
+    if (email === undefined || !(hasLeft || status === 'subscribed' || parseBoolean(status) === true)) {
+      skippedLines.push(row.line)
+      continue
+    }
+    addresses.push({ email, isSubscribed: !hasLeft, confirmedAt })
+    if (confirmedAt === null && row.isFilled(confirmedColumn)) undatedLines.push(row.line)
   }
-  return { addresses, skippedLines, hasStatus: statusColumn !== undefined }
+  return { addresses, skippedLines, undatedLines, hasStatus: statusColumn !== undefined }
 }

@@ -60,10 +60,24 @@ function uploadView(message: Html | '' = '', wording = ''): View {
   return formView(message, fields)
 }
 
-function summary(counts: { [label: string]: number }, skipped: readonly number[]): Html {
-  const lines = skipped.slice(0, linesListedMax).join(', ') + (skipped.length > linesListedMax ? ', …' : '')
-  return html`${descriptionList({ ...counts, [t('Skipped')]: skipped.length })}
-  ${lines && html`<p>${t('These lines have no valid address or no consent: {lines}', { lines })}</p>`}`
+function formatLines(lines: readonly number[]): string {
+  return lines.slice(0, linesListedMax).join(', ') + (lines.length > linesListedMax ? ', …' : '')
+}
+
+function summary(
+  counts: { [label: string]: number },
+  { skippedLines, undatedLines }: { skippedLines: readonly number[]; undatedLines: readonly number[] },
+): Html {
+  const [skipped, undated] = [formatLines(skippedLines), formatLines(undatedLines)]
+  const remarks = [
+    skipped && t('These lines have no valid address or no consent: {lines}', { lines: skipped }),
+    undated &&
+      t('These lines lose their time of consent, which must look like 2026-05-01 10:00:00: {lines}', {
+        lines: undated,
+      }),
+  ]
+  return html`${descriptionList({ ...counts, [t('Skipped')]: skippedLines.length })}
+  ${remarks.map((remark) => remark && html`<p>${remark}</p>`)}`
 }
 
 function countDistinct(addresses: readonly ImportedAddress[]): number {
@@ -99,7 +113,7 @@ async function submit({ shop, context }: AdminVisit): Promise<View> {
           </div>`,
       )
     const run = async (): Promise<View> => {
-      const { addresses, skippedLines, hasStatus } = await readAddresses(file)
+      const { addresses, hasStatus, ...lines } = await readAddresses(file)
       if (typed['shown'] !== shown) {
         // An address that the file has in both states ends as unsubscribed.
         const leftCount = countDistinct(addresses.filter(({ isSubscribed }) => !isSubscribed))
@@ -107,7 +121,7 @@ async function submit({ shop, context }: AdminVisit): Promise<View> {
         const counts = { [t('Subscribed')]: count, [t('Unsubscribed')]: leftCount }
         const warning = t('No column has the status, so these addresses count as having agreed.')
         const top = hasStatus || count === 0 ? '' : notice(warning)
-        return preview(html`${top} ${summary(counts, skippedLines)}`, addresses.length > 0)
+        return preview(html`${top} ${summary(counts, lines)}`, addresses.length > 0)
       }
       const done = await shop.node.subscribers.import(addresses, wording)
       const counts = {
@@ -116,7 +130,7 @@ async function submit({ shop, context }: AdminVisit): Promise<View> {
         [t('Already on record')]: done.unchanged,
         [t('Left earlier, not subscribed')]: done.left,
       }
-      return importView(t('Imported'), summary(counts, skippedLines))
+      return importView(t('Imported'), summary(counts, lines))
     }
     return await attempt(run, (message) => preview(message, false))
   }

@@ -144,6 +144,12 @@ test('a preview counts each address once', async () => {
   expect(text).toContain('Subscribed 1 Unsubscribed 1 Skipped 0')
 })
 
+test('a preview names the lines whose time of consent is unreadable', async () => {
+  const rows = ['a@example.org,2026-05-01 10:00:00', 'b@example.org,1/5/26', 'c@example.org,']
+  const { text } = await preview(await setUp(), ['Email,Confirmed At', ...rows].join('\n'))
+  expect(text).toMatch(/lose their time of consent.*: 3 /)
+})
+
 test('a campaign service’s file keeps the time of consent, and its own status counts', async () => {
   const app = await setUp()
   await upload(app, `Email Address,OPTIN_TIME,CONFIRM_TIME\n${email},,2024-03-05 14:22:01\n`)

@@ -274,7 +274,8 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
     ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
     ${isGuest(claims.user) ? lookup() : await accountOrdersBlocks.render(shop, claims.user)}`
-  return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
+  const aligned = rows.length === 0 && isGuest(claims.user) ? html`<div class="narrow">${body}</div>` : body
+  return { title: i18n.t('orders.title'), body: aligned, headers: staleHeaders(found) }
 }
 
 /** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
@@ -282,10 +283,12 @@ function anonymousView({ shop, context }: Visit, message: string | null = null):
   const { i18n } = shop
   const href = `/login${toQueryString({ next: context.req.path })}`
   const link = html`<a href="${href}">${i18n.t('orders.logOnLink')}</a>`
-  const body = html`<h1>${i18n.t('orders.title')}</h1>
+  const body = html`<div class="narrow">
+    <h1>${i18n.t('orders.title')}</h1>
     ${alert(message)}
     <p>${i18n.write('orders.logOn', { link })}</p>
-    ${lookupForm(shop)}`
+    ${lookupForm(shop)}
+  </div>`
   return { title: i18n.t('orders.title'), body }
 }
 

@@ -43,8 +43,10 @@ export function formatRecoveryFile(settings: Variables): string {
   ].join('\n')
 }
 
-/** Returns whether a path names a recovery file. */
+/** Returns whether a path names a recovery file. A bucket's URL names none. */
 export function isRecoveryFile(path: string): boolean {
+  // As a relative path, it fails with EACCES where `sudo -u souk` runs in a private home directory.
+  if (path.startsWith('s3:')) return false
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false
   const start = Buffer.alloc(256)
   const descriptor = openSync(path, 'r')

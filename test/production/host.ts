@@ -64,6 +64,8 @@ export class Host {
       echo 'Defaults env_file=/etc/environment' >>etc/sudoers.d/admin
       cp -R ../home/. etc/skel
       chroot . useradd --create-home --shell /bin/bash admin
+      # As on real servers, the service's user can't enter the operator's working directory.
+      chmod 700 home/admin
       cp -R ../trusted/. usr/local/share/ca-certificates
       TMPDIR=/tmp chroot . update-ca-certificates`)
     await this.powerOn()

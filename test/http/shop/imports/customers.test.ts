@@ -140,11 +140,11 @@ test('a catalog editor can neither import customers nor confirm a manager’s pr
     }
     return (await fetchFrom(app, '/admin/import', options)).headers.get('location')
   }
-  expect(await waitForEnd(await preview(editor))).toContain('only an owner or a manager')
+  expect(await waitForEnd(await preview(editor))).toContain('Only an owner or a manager')
   const href = await preview(owner)
   expect(await waitForEnd(href)).toContain('Import 2 customers')
   expect(await waitForEnd((await editor.post(href!, {})).headers.get('location'))).toContain(
-    'only an owner or a manager',
+    'Only an owner or a manager',
   )
   expect(await findCustomer(app, ada.email)).toBeUndefined()
 })

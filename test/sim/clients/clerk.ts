@@ -174,6 +174,13 @@ function listCredited(history: OrderRecord['history']): Items['credits'] {
   return history[last]?.keepsLines && history.slice(0, last + 1).flatMap(({ credit }) => credit?.lines ?? [])
 }
 
+/** Returns the items in the response to an edit. One that changed nothing has kept all credits. */
+function toEdited(order: OrderRecord, revision: number | undefined): Items {
+  if (order.history.length !== revision) return { ...order, credits: listCredited(order.history) }
+  const credits = order.history.flatMap(({ credit }) => credit?.lines ?? [])
+  return { ...order, credits: credits.length > 0 ? credits : listCredited(order.history) }
+}
+
 /** Returns the lines that an order got from its creation by staff, and from each edit. */
 function listResults(order: OrderRecord): Result[] {
   const { id, history } = order
@@ -219,9 +226,9 @@ function findProblem(request: Sent, results: readonly Result[]): string | null {
     items.id === (results[0]?.id ?? items.id) &&
     hasSameUnits(items, draft) &&
     (items.credits !== undefined || hasSameLines(items))
-  const versions =
-    draft.edit === undefined
-      ? done.map(toUnedited)
-      : done.map((order) => ({ ...order, credits: listCredited(order.history) }))
+  const { edit } = draft
+  const versions = done.map((order) =>
+    edit === undefined ? toUnedited(order) : toEdited(order, edit.revision),
+  )
   return [...results, ...versions].every(isAsSent) ? null : `is recorded as ${JSON.stringify(results)}`
 }

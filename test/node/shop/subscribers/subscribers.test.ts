@@ -90,7 +90,7 @@ function openList() {
   return { machine, request }
 }
 
-test('requests are bounded, and a full list refuses members and others alike', () => {
+test('requests are bounded, and a new one replaces the oldest', () => {
   const { machine, request } = openList()
   const { subscribers } = machine.shop
   const pending = subscribers.find('2')!

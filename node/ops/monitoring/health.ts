@@ -154,7 +154,7 @@ export function computeHealth(input: HealthInput): Health {
     findSplitBrain(input),
     blocking?.kind === 'failed-entry' ? null : findFailedEntry(input),
     findClockJump(input),
-    ...groupMemberIssues(input),
+    ...groupMemberIssues(input, input.primary !== null),
     ...describeCutLinks(input),
     findVoterShortage(input),
     findBackupDamage(input),
@@ -239,23 +239,29 @@ export function formatList(names: readonly string[], word: 'and' | 'or'): string
 type MemberIssueInput = Pick<HealthInput, 'members' | 'primary' | 'voters'>
 type MemberIssueKind = (typeof memberIssueKinds)[number]
 
-/** The message and remedy for each kind. `names` lists the affected nodes, and `are` is "is" or "are". */
-const issueTexts: Record<MemberIssueKind, (names: string, are: string) => readonly [string, string]> = {
+/** `removal` follows the remedy while there is a primary, which must commit it. */
+type IssueTexts = readonly [what: string, remedy: string, removal?: string]
+
+/** The texts for each kind. `names` lists the affected nodes, and `are` is "is" or "are". */
+const issueTexts: Record<MemberIssueKind, (names: string, are: string) => IssueTexts> = {
   'storage-failed': (names) => [
     `The files of ${names} were deleted, replaced or damaged`,
     `The log of ${names} names the file and says what to do.`,
   ],
   dead: (names, are) => [
     `${names} ${are} dead`,
-    `Start ${names}. If a machine is permanently lost: souk remove NODE.`,
+    `Start ${names}.`,
+    'If a machine is permanently lost: souk remove NODE.',
   ],
   silent: (names, are) => [
     `${names} ${are} unresponsive`,
-    `Check the machine and the network of ${names}. If it is permanently lost: souk remove NODE.`,
+    `Check the machine and the network of ${names}.`,
+    'If it is permanently lost: souk remove NODE.',
   ],
   stopped: (names, are) => [
     `${names} ${are} stopped`,
-    `Start ${names}. If it will not return: souk remove NODE.`,
+    `Start ${names}.`,
+    'If it will not return: souk remove NODE.',
   ],
   'disk-full': (names, are) => [
     `${are === 'is' ? 'The disk' : 'The disks'} of ${names} ${are} full`,
@@ -299,8 +305,8 @@ function hasIssue(
 }
 
 /** Returns the health issues of one member. Their messages don't say whether orders are affected. */
-export function findMemberIssues(member: MemberState): HealthIssue[] {
-  const issues = groupMemberIssues({ members: [member], primary: null, voters: [] })
+export function findMemberIssues(member: MemberState, hasPrimary: boolean): HealthIssue[] {
+  const issues = groupMemberIssues({ members: [member], primary: null, voters: [] }, hasPrimary)
   return [...issues, ...findLagIssues(collectReports([member]))].map(withPage)
 }
 
@@ -309,11 +315,13 @@ export function collectReports(members: readonly MemberState[]): BacklogReport[]
   return members.flatMap(({ node, absence, backlogs }) => (absence !== null ? [] : [{ node, backlogs }]))
 }
 
-function groupMemberIssues(input: MemberIssueInput): HealthIssue[] {
+function groupMemberIssues(input: MemberIssueInput, hasPrimary: boolean): HealthIssue[] {
   return memberIssueKinds.flatMap((kind) => {
     const nodes = input.members.filter((member) => hasIssue(kind, member)).map(({ node }) => node)
     if (nodes.length === 0) return []
-    const [what, remedy] = issueTexts[kind](formatList(nodes, 'and'), nodes.length === 1 ? 'is' : 'are')
+    const are = nodes.length === 1 ? 'is' : 'are'
+    const [what, advice, removal] = issueTexts[kind](formatList(nodes, 'and'), are)
+    const remedy = hasPrimary && removal !== undefined ? `${advice} ${removal}` : advice
     return [{ kind, nodes, sentence: `${what}${describeImpact(kind, nodes, input)}.`, remedy }]
   })
 }

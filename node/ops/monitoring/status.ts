@@ -138,7 +138,7 @@ export class StatusReporter {
       backlogs: info?.backlogs ?? [],
       loadPercent: Math.round(info?.loadPercent ?? 0),
       lastSeenMs: lastSeenMs === null || !Number.isFinite(lastSeenMs) ? neverSeenMs : Math.round(lastSeenMs),
-      troubles: findMemberIssues(this.#toMemberState(member)),
+      troubles: findMemberIssues(this.#toMemberState(member), this.#primaryAddress() !== null),
     }
   }
 

@@ -88,6 +88,20 @@ function with4(troubled: { readonly [node: string]: Partial<MemberState> }): Hea
   return { ...known, primary: 'n1', voters, eligible: voters, members }
 }
 
+test.for(['dead', 'silent', 'stopped'] as const)(
+  'the remedy for a %s node names souk remove only with a primary',
+  (absence) => {
+    const remedies = (input: HealthInput) =>
+      computeHealth(input)
+        .troubles.map(({ remedy }) => remedy)
+        .join(' ')
+    expect(remedies(with4({ n2: { absence } }))).toContain('souk remove')
+    expect(remedies({ ...with4({ n2: { absence }, n3: { absence } }), primary: null })).not.toContain(
+      'souk remove',
+    )
+  },
+)
+
 describe('while orders are accepted', () => {
   const full = { trouble: 'disk-full' }
   test.each([

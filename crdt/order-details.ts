@@ -34,8 +34,8 @@ export const noteLengthMax = 2_000
 
 /**
  * Schema of what the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all
- * derive their fields from it, and treat them as personal data. Every field but `contact` and `metadata` must
- * be an optional text.
+ * derive their fields from it, and treat them as personal data. It is frozen with those formats; see
+ * "Adding a field to orders" in CONTRIBUTING.md.
  */
 export const orderDetailsSchema = z.object({
   contact: contactSchema.optional(),

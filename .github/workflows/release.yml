@@ -87,6 +87,8 @@ jobs:
       - env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
           sha256sum souk* >SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' souk* SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --draft --prerelease="$IS_PRERELEASE" --verify-tag \
+            --notes 'See CHANGELOG.md.' souk* SHA256SUMS

@@ -31,7 +31,7 @@ const runs = [
 const outputName = 'output.txt'
 
 function record(root: string, directory: string): void {
-  console.error('replay: recording the logs of the base’s tests; this happens once, and takes minutes')
+  console.error('replay: recording the logs of the base’s tests; once, for about half an hour')
   // The directory gets its name last, so that an interrupted recording is never used.
   const partial = `${directory}.partial`
   rmSync(partial, { recursive: true, force: true })

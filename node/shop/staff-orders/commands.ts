@@ -49,7 +49,6 @@ export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subj
 function applyDraft(
   tables: OrderRows,
   subject: Subject | null,
-  { atMs }: EntryPosition,
   apply: (subject: Subject, plan: DraftPlan) => Outcome,
 ): Outcome {
   if (subject === null) return failed('not-found', 'no such order')
@@ -58,7 +57,7 @@ function applyDraft(
   const status = base?.status ?? 'pending'
   if (revision !== undefined && revision !== base?.history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
-  const plan = planDraft(tables, subject, formatInstant(atMs))
+  const plan = planDraft(tables, subject, formatInstant(tables.calendarMs()))
   if (plan.rejection !== null)
     return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
   if ((draft.total ?? plan.items.total) !== plan.items.total)
@@ -173,7 +172,7 @@ export const createOrder = command('order.create', {
     if (known !== null)
       return failed('key-reused', 'this Idempotency-Key was used for another order', { order: known.id })
     const draft = { ...body.draft, edit: undefined }
-    return applyDraft(tables, loadSubject(tables, draft, body.id), position, (subject, plan) => {
+    return applyDraft(tables, loadSubject(tables, draft, body.id), (subject, plan) => {
       const items = {
         ...toStoredItems(tables, plan.items),
         ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
@@ -275,9 +274,7 @@ export const editOrder = command('order.edit', {
     const history = subject?.base?.history ?? []
     const known = history.findIndex(({ status, reference }) => status === 'edited' && reference === body.hash)
     if (known >= 0) return succeeded(getOrderAtRevision(subject!.base!, known + 1))
-    return applyDraft(tables, subject, position, (found, plan) =>
-      applyEdit(tables, body, found, plan, position),
-    )
+    return applyDraft(tables, subject, (found, plan) => applyEdit(tables, body, found, plan, position))
   },
   ...resultByReference,
   audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),

@@ -364,7 +364,8 @@ export function startConfirmation(
 export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
   const { atMs, index } = position
   const at = formatInstant(atMs)
-  const priced = checkIntent(tables, intent, at)
+  // A discount's dates go by the calendar, as in the quote. `at` may differ from it by a minute.
+  const priced = checkIntent(tables, intent, formatInstant(tables.calendarMs()))
   if ('reason' in priced) {
     const order = toRefusedOrder(tables, intent, priced, atMs)
     return insert(tables, withPersonal(tables, order, intent, index), index, [])

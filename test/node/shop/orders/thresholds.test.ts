@@ -16,8 +16,9 @@ const [price, weightGrams, shipping] = [1_000, 500, 300]
 const placedAtMs = Date.UTC(2026, 0, 1) + 5_000
 
 /** Orders one lamp. `outcome` is the total, or the reason for the refusal. */
-function place(rate: Partial<ShippingRate>, discount: Partial<DiscountFields> = {}) {
+function place(rate: Partial<ShippingRate>, discount: Partial<DiscountFields> = {}, wallClockLeadMs = 0) {
   const voter = createStateMachine()
+  voter.wallClockLeadMs = wallClockLeadMs
   voter.change(replace('lamp', { variants: [{ ...variant('lamp', price), weightGrams }] }))
   const limits = { weightGramsOver: null, weightGramsMax: null, subtotalMin: null, subtotalBelow: null }
   const standard = {
@@ -73,6 +74,20 @@ test.for([
 ])('whether a code with $discount is valid: $isValid', ({ discount, isValid }) => {
   expect(place({}, discount).outcome).toBe(isValid ? price + shipping - 1 : 'discount-invalid')
 })
+
+// Quotes go by the calendar, which may differ from the wall clocks for minutes after a restart.
+test.for([-30_000, 30_000])(
+  'a discount is valid by the calendar, with a wall clock %i ms ahead',
+  (leadMs) => {
+    const { voter, order, outcome } = place({}, { startsAt: at(0), endsAt: at(10_000) }, leadMs)
+    expect(outcome).toBe(price + shipping - 1)
+    const lines = [{ variant: order.lines[0]!.variant, quantity: 1 }]
+    for (const discountCode of [null, 'ONE']) {
+      const draft = { lines, discountCode, edit: { order: order.id } }
+      expect(voter.run({ kind: 'order.edit', hash: `${voter.index}`, draft }).result.ok).toBe(true)
+    }
+  },
+)
 
 test.for([
   { unitPrice: price, result: { ok: true } },

@@ -10,7 +10,8 @@ import { isatty } from 'node:tty'
 import { createHttp, type HttpApp } from '../http/app.ts'
 import { currentActor } from '../http/core/auth/actor.ts'
 import { PasswordLinks } from '../http/core/auth/password-links.ts'
-import type { HttpServer } from '../http/core/server/server.ts'
+import type { Audience } from '../http/core/routes/audience.ts'
+import { checkBindable, type HttpServer } from '../http/core/server/server.ts'
 import { currentTrace } from '../http/core/server/trace.ts'
 import { featureParts } from '../http/features.ts'
 import { installExtension, type InstalledExtension } from '../http/ops/extensions/install.ts'
@@ -151,6 +152,7 @@ class NodeProcess {
   readonly #httpApp: HttpApp
   readonly #dns = new DnsResolver(systemClock())
   readonly #skipStopDelay = Promise.withResolvers<void>()
+  readonly #fenced = Promise.withResolvers<void>()
   readonly #watchdog = new Watchdog()
   readonly #address: OwnAddress
   readonly #readSharedSettings: () => SharedSettings
@@ -334,9 +336,8 @@ class NodeProcess {
     process.on('uncaughtException', (error) => this.#onUnhandled(error, 'an unexpected error'))
     process.on('unhandledRejection', (error) => this.#onUnhandled(error, 'an unexpected rejection'))
     const audience = adminHttp === null ? 'everybody' : 'shoppers'
-    const servers = await this.#listen(http, audience)
-    if (adminHttp !== null) await this.#listen(adminHttp, 'everybody')
-    if (shop !== null) servers[0]?.share(shop)
+    const servers = await this.#createServers(http, audience)
+    const adminServers = adminHttp === null ? [] : await this.#createServers(adminHttp, 'everybody')
     if (https !== null)
       await this.#httpApp.listenPublic(https, audience, (host) => findListenHosts(host, this.#dns))
     await this.#node.start()
@@ -346,11 +347,20 @@ class NodeProcess {
       fence: (fence) => {
         this.#httpApp.fence(fence)
         this.#node.fence()
+        this.#fenced.resolve()
       },
       scrubber: this.#node.parts.scrubber,
     })
     this.#address.start({ clock: systemClock(), logger: this.#logger })
     this.#watchdog.start(systemClock(), this.#logger)
+    // An open port would hold shoppers' requests until the node has reached the other members. After a
+    // refused connection, clients and load balancers try another node. A fenced node never reaches the
+    // members, and must still respond to probes.
+    await Promise.race([this.#node.parts.homes.startup.pending, this.#fenced.promise])
+    if (this.#stopping) return
+    await this.#open(servers, audience)
+    if (adminHttp !== null) await this.#open(adminServers, 'everybody')
+    if (shop !== null && !this.#storage.isFenced) servers[0]?.share(shop)
     this.#logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
     if (publicUrl === null)
       this.#logger.warn(
@@ -375,12 +385,17 @@ class NodeProcess {
     if (!this.#storage.isFenced) this.fail(error, what)
   }
 
-  async #listen({ host, port }: Address, audience: 'everybody' | 'shoppers'): Promise<HttpServer[]> {
-    const hosts = await findListenHosts(host, this.#dns)
-    const servers = await Promise.all(hosts.map((one) => this.#httpApp.listen(one, port, audience)))
-    const bound = servers.map((server) => formatAddress(server.host, server.port))
+  /** Returns a closed server for each IP address of `host`. It fails now if one could not be opened. */
+  async #createServers({ host, port }: Address, audience: Audience): Promise<HttpServer[]> {
+    const addresses = (await findListenHosts(host, this.#dns)).map((one) => ({ host: one, port }))
+    for (const address of addresses) await checkBindable(address)
+    return addresses.map((address) => this.#httpApp.createServer(address, audience))
+  }
+
+  async #open(servers: readonly HttpServer[], audience: Audience): Promise<void> {
+    await Promise.all(servers.map((server) => server.open()))
+    const bound = servers.map(({ host, port }) => formatAddress(host, port))
     this.#logger.info({ bound, audience }, 'accepting HTTP requests')
-    return servers
   }
 
   #reload(): void {

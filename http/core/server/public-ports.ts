@@ -1,17 +1,16 @@
 /** The ports with which a node serves the Internet without a proxy: `--https` and `--http-redirect`. */
 
 import { constants } from 'node:crypto'
-import { once } from 'node:events'
 import type { RequestListener } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
-import { createServer as createListener, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import type { AppContext } from '../context.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
 import type { PublicAccess } from '../routes/audience.ts'
 import { toName } from './hosts.ts'
-import { createHttpServer, createRequestListener, rejectAll, type Fence } from './server.ts'
+import { checkBindable, createHttpServer, createRequestListener, rejectAll, type Fence } from './server.ts'
 import type { Address } from './shared-port.ts'
 
 /** The configuration of the public ports. */
@@ -150,11 +149,7 @@ export class PublicPorts {
    */
   async start(): Promise<void> {
     const { https, redirect } = this.#addresses
-    for (const address of [...https, ...redirect]) {
-      const listener = createListener()
-      await once(listener.listen(address), 'listening')
-      listener.close()
-    }
+    for (const address of [...https, ...redirect]) await checkBindable(address)
     this.#shop.node.portGate.checked.on(() => this.#update())
     this.#shop.node.settings.onChange(() => this.#update())
   }

@@ -40,8 +40,8 @@ export type Fence = {
   readonly isSafeToKill: () => boolean
 }
 
-/** A listening HTTP server. */
-export type HttpServer = Awaited<ReturnType<typeof listen>>
+/** An HTTP server at one address. */
+export type HttpServer = ReturnType<typeof createServerAt>
 
 const socketOptions = {
   noDelay: true,
@@ -233,11 +233,20 @@ export function rejectAll(
   connections.closeAll()
 }
 
-/** Starts an HTTP server for the app. Rejects if the port cannot be bound. */
-export async function listen(shop: AppContext, host: string, port: number) {
+/**
+ * Binds an address and releases it again, so that a port that opens later fails the start now.
+ * @throws The system's error, such as EADDRINUSE.
+ */
+export async function checkBindable(address: Address): Promise<void> {
+  const listener = createListener()
+  await once(listener.listen(address), 'listening')
+  listener.close()
+}
+
+/** Creates an HTTP server for the app. Connections to `address` are refused until `open`. */
+export function createServerAt(shop: AppContext, address: Address) {
   const { server, shutdown } = createHttpServer(shop)
-  await once(server.listen(port, host), 'listening')
-  const address = server.address() as AddressInfo
+  let { port } = address
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
@@ -247,9 +256,19 @@ export async function listen(shop: AppContext, host: string, port: number) {
     shutdown.leave()
   }
   return {
-    host: address.address,
-    /** The port that the server listens on. If port 0 was requested, this is the port that the OS chose. */
-    port: address.port,
+    /**
+     * Starts listening.
+     * @throws The system's error, such as EADDRINUSE.
+     */
+    open: async () => {
+      await once(server.listen(address), 'listening')
+      port = (server.address() as AddressInfo).port
+    },
+    host: address.host,
+    /** If port 0 was requested, this is the port that the OS chose at `open`. */
+    get port() {
+      return port
+    },
     /** Also listens on an address that the nodes of this machine share, while this node is ready. */
     share: (to: Address, reusePort = true) => {
       shared = new SharedPort({

@@ -214,16 +214,19 @@ export class UserService {
   }
 
   /**
-   * Returns the user's profile and home assignment. If no voter responds, the profile has only the id and
-   * kind.
-   * @throws `unauthorized` if the account was deleted
+   * Returns the user's profile and home assignment.
+   * @throws `no-home`, and like `getProfile`
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
-    const [info, assignment] = await Promise.all([this.#describeUser(user), this.#context.homes.assign(user)])
+    const [info, assignment] = await Promise.all([this.getProfile(user), this.#context.homes.assign(user)])
     return { user: info, assignment }
   }
 
-  async #describeUser(user: UserId): Promise<UserInfo> {
+  /**
+   * Returns the user's profile. If no voter responds, it has only the id and kind.
+   * @throws `unauthorized` if the account was deleted
+   */
+  async getProfile(user: UserId): Promise<UserInfo> {
     if (isGuest(user)) return { id: user, kind: 'guest' }
     const { log, logger } = this.#context
     try {
@@ -301,10 +304,11 @@ export class UserService {
     const passwordHash = await hasher.hash(password, 'owner')
     const successor = homes.drawUser(() => createAccountId(random.bytes(16)))
     await this.endSessions(resetPassword, { ...link, passwordHash, successor })
-    const after = await this.#accountOrSuccessor(link.user).catch((error: unknown) =>
-      rethrowAfterSideEffect('the password was reset', error),
-    )
-    return await this.#completeLogin(after, guest)
+    try {
+      return await this.#completeLogin(await this.#accountOrSuccessor(link.user), guest)
+    } catch (error) {
+      return rethrowAfterSideEffect('the password was reset', error)
+    }
   }
 
   async #accountOrSuccessor(user: UserId): Promise<AccountRecord> {

@@ -104,7 +104,7 @@ export class ErasureService {
     for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0;)
       await log.submit(eraseOrders, { orders })
     // Anybody can register any address, so only a verified one speaks for its subscription.
-    const { email, isEmailVerified } = (await this.#users.describe(user)).user
+    const { email, isEmailVerified } = await this.#users.getProfile(user)
     if (email !== undefined && isEmailVerified === true) await this.#eraseSubscriber(email)
     await this.#users.endSessions(eraseAccount, { user, previousHash })
   }

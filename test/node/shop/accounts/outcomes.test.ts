@@ -1,6 +1,7 @@
 /** A node reports the true outcome of a change to an account. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { noHome } from '../../../../node/core/homes/retry-policy.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -25,6 +26,26 @@ test('a password change succeeds on a node whose disk is too full to apply it', 
   await cluster.run(change)
   const { user: known } = await cluster.run(elsewhere.logIn({ email, password: next }))
   expect(known.id).toBe(user.id)
+})
+
+test('a password reset whose login fails does not claim that nothing happened', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { api, parts } = cluster.host('n1')
+  const { user } = await cluster.run(api.users.register({ email, password }))
+  vi.spyOn(parts.homes, 'assign').mockRejectedValueOnce(noHome('the server set is down'))
+  const reset = { user: user.id, since: 0, isLoggedIn: true, password: 'battery staple' }
+  await expect(cluster.run(api.users.resetPassword(reset))).rejects.toMatchObject({ code: 'outcome-unknown' })
+  expect((await cluster.run(api.users.resetPassword(reset))).user.id).toBe(user.id)
+})
+
+test('the deletion of an account does not stop halfway for lack of a home server', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { api, parts } = cluster.host('n1')
+  const { user } = await cluster.run(api.users.register({ email, password }))
+  vi.spyOn(parts.homes, 'assign').mockRejectedValue(noHome('the server set is down'))
+  await cluster.run(api.erasures.deleteAccount({ user: user.id, password }))
+  const login = api.users.logIn({ email, password })
+  await expect(cluster.run(login)).rejects.toMatchObject({ code: 'unauthorized' })
 })
 
 test('a gossiped logout reaches all nodes even if its origin never returns', async () => {

@@ -125,7 +125,9 @@ export const paymentPages = editPages({
       section(
         t('Payment on delivery'),
         onDelivery,
-        t('An order is ready to ship at once, and never expires. Record its payment when you receive it.'),
+        t(
+          'An order is ready to ship at once. If it takes tracked stock or a limited code, it expires like a transfer unless you ship, edit or confirm it. Record its payment when you receive it.',
+        ),
       ),
       deadlineHtml(visit.shop),
     ],

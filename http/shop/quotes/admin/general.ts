@@ -224,7 +224,7 @@ export const generalPages = editPages({
         t('Payment deadlines'),
         [fields.payOnlineWithinMinutes, fields.payWithinHours],
         t(
-          'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.',
+          'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and so has an unconfirmed one that is paid on delivery. Leave a field empty to keep orders open.',
         ),
       ),
       section(

@@ -12,8 +12,15 @@ import { CliError, ConfirmationRequiredError, getErrorMessage, RestartRefusedErr
 import type { HostCall } from './flags.ts'
 import type { Changes, Host } from './host.ts'
 import { Preflight, findDomain, withPortOf } from './preflight.ts'
-import { activate, isOutdated, servesHttps, waitForCertificate, waitUntilServing } from './service.ts'
-import { readIfPresent, toLocalUrl } from './settings-file.ts'
+import {
+  activate,
+  fetchOwnStatus,
+  isOutdated,
+  servesHttps,
+  waitForCertificate,
+  waitUntilServing,
+} from './service.ts'
+import { readIfPresent } from './settings-file.ts'
 
 /** How long a node may take to serve again. The restart lease covers this, and the way back. */
 const serveTimeoutMs = 60_000
@@ -142,7 +149,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     ...given,
   }
   const running = machine.readRunningSettings() ?? settings
-  const view = await fetchClusterStatus(toLocalUrl(running))
+  const view = await fetchOwnStatus(host)
   await check(host, changes, options, view?.isCopy ?? null)
   const undo = host.read(Object.keys(changes))
   const restore = host.snapshot()

@@ -18,8 +18,7 @@ import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'
 import type { Machine } from './machine.ts'
 import { OtherHosts } from './other-hosts.ts'
-import { settle, toResult, type Outcome } from './service.ts'
-import { toLocalUrl } from './settings-file.ts'
+import { fetchOwnStatus, settle, toResult, type Outcome } from './service.ts'
 
 /** The members learn of each other's new settings within a few heartbeats. */
 const agreementTimeoutMs = 5_000
@@ -54,7 +53,7 @@ function selectShared(changes: Changes): Changes {
 
 /** Returns null if there are no other members. */
 async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): Promise<Plan | null> {
-  const fetchView = () => fetchClusterStatus(toLocalUrl(host.machine.readRunningSettings() ?? host.settings))
+  const fetchView = () => fetchOwnStatus(host)
   const view = await fetchView()
   if (view === null)
     throw new CliError(

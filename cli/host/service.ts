@@ -8,7 +8,7 @@ import { deriveNodeUrl } from '../../node/process/reachable.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
 import { CliError } from '../errors.ts'
-import { waitUntil, waitWithProgress } from '../wait.ts'
+import { slowPollIntervalMs, waitUntil, waitWithProgress } from '../wait.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
 import { findDomain, withPortOf } from './preflight.ts'
@@ -18,6 +18,8 @@ import { toLocalUrl } from './settings-file.ts'
 const certificateTimeoutMs = 120_000
 /** A node opens its public ports a moment after it is ready. */
 const openTimeoutMs = 5_000
+/** A node opens its HTTP port within ten seconds, once it has loaded. */
+const startTimeoutMs = 15_000
 /** The problems that a new member causes, and that end by themselves. */
 const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
 
@@ -33,6 +35,16 @@ export function isOutdated({ machine, settings }: Host, running: Variables): boo
   if (startFiles.flatMap((name) => settings[name] ?? []).some(isNewer)) return true
   const names = [...Object.keys(settings), ...Object.keys(running).filter((name) => name.startsWith('SOUK_'))]
   return names.some((name) => name !== 'SOUK_EXPECT' && running[name] !== settings[name])
+}
+
+/** Returns the status from this host's node, or null if it does not respond. Waits while it is starting. */
+export async function fetchOwnStatus({ machine, settings }: Host): Promise<ClusterView | null> {
+  const url = toLocalUrl(machine.readRunningSettings() ?? settings)
+  const isStarted = async (): Promise<boolean> =>
+    (await tryFetch(`${url}/healthz`)) !== null || machine.readRunningSettings() === null
+  return (await waitUntil(isStarted, startTimeoutMs, slowPollIntervalMs))
+    ? await fetchClusterStatus(url)
+    : null
 }
 
 /**
@@ -134,7 +146,7 @@ export async function activate(host: Host, isConfirmed: boolean): Promise<void> 
   const running = machine.readRunningSettings()
   if (running === null) machine.report('Starting the node.')
   // Even before a restart, because the node must know a new admin token to grant it.
-  else if ((await fetchClusterStatus(toLocalUrl(running))) !== null) await machine.control('reload')
+  else if ((await fetchOwnStatus(host)) !== null) await machine.control('reload')
   if (running !== null && isOutdated(host, running)) {
     machine.report('The settings are saved. Restarting the node to apply them.')
     await machine.restart(running, host.settings, isConfirmed)

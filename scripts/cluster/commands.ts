@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { fetchClusterStatus, type ClusterClient } from '../../cli/client.ts'
+import type { ClusterClient } from '../../cli/client.ts'
 import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
 import {
   updateMember,
@@ -29,7 +29,7 @@ import { createClient } from './http.ts'
 import { withLock } from './lock.ts'
 import type { NodeCommand, Options } from './options.ts'
 import { checkPorts } from './ports.ts'
-import { killNode, livePid, pauseNode, signalNode, waitForExit } from './process.ts'
+import { killNode, livePid, pauseNode, processState, signalNode, waitForExit } from './process.ts'
 import { progress } from './progress.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
@@ -211,11 +211,11 @@ async function remove(options: Options, { directory, record, local }: Target): P
   const through = ready.find((node) => node.local.index !== local.index)
   if (through === undefined)
     throw new CliError(`no other node is ready to remove ${local.name} from the cluster`)
-  const responds = (await fetchClusterStatus(local.url)) !== null
+  const isRunning = processState(local).kind === 'running'
   await leave(createClient(directory, through.local), local.name, options.yes)
   // Wait until the node has handed its carts to other members, because its directory may hold their only
   // copy.
-  if (responds && !(await waitForHandOff(local.url, handOffWaitMs)))
+  if (isRunning && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
       `${local.name} left the cluster, but still has carts to hand off; ` +
         'retry later, or kill it first to discard them',

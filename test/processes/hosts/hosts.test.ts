@@ -150,6 +150,17 @@ test('configure keeps a single host private, reachable and able to start', requi
   expect(a.files.stored['SOUK_P2P_PUBLIC']).toBe(`127.0.42.1:${port + 5}`)
 })
 
+test('configure waits for a node that is starting, so that it can go back', requirements, async () => {
+  const { a } = await createHosts()
+  await a.init()
+  a.machine.fatalVariable = 'SOUK_ZONE'
+  await a.machine.restart()
+  await expect(a.configure({ SOUK_ZONE: 'north' }, { local: true })).rejects.toThrow(
+    'previous settings again',
+  )
+  expect(a.files.stored['SOUK_ZONE']).toBeUndefined()
+})
+
 test('a shop grows to three hosts, and each command can be repeated', requirements, async () => {
   const { a, b, c, directory, port } = await createHosts()
   const smtpFile = joinPath(directory, 'smtp')

@@ -4,7 +4,6 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { createHttp, type HttpApp } from '../http/app.ts'
@@ -19,7 +18,8 @@ import { findCulprit } from '../http/ops/extensions/scope.ts'
 import { resizeImage } from '../http/shop/images/resize.ts'
 import { imageUploadSizeBytesMax } from '../http/shop/images/uploads.ts'
 import { readReloadableConfig } from './config-files.ts'
-import { DnsResolver, formatAddress, type Address } from './core/network/address.ts'
+import { startupWaitMaxMs } from './core/homes/startup-barrier.ts'
+import { DnsResolver, formatAddress, parseAddress, type Address } from './core/network/address.ts'
 import { findListenHosts } from './core/network/listen.ts'
 import { createIdentity, createTransport } from './core/network/transport.ts'
 import { checkpointThreadFailed } from './core/sqlite/checkpoints.ts'
@@ -52,9 +52,9 @@ import {
 import { loadStripeSdk } from './process/gateways/stripe.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
 import { createHttpsPorts } from './process/https.ts'
-import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, createImageWriter, getImageDirectory } from './process/image-directory.ts'
 import type { Keyring } from './process/keyring.ts'
+import { startLoadMeter } from './process/load-meter.ts'
 import { listInterfaces, OwnAddress } from './process/own-address.ts'
 import { runRecovery, type RecoveryChoice } from './process/recover.ts'
 import { readRecoveryCode } from './process/recovery-file.ts'
@@ -79,7 +79,6 @@ import { isSoukError } from './util/errors.ts'
 import { createIncarnationId } from './util/ids.ts'
 import type { ProcessLog } from './util/log-level.ts'
 import { ThrottledLog } from './util/throttled-log.ts'
-import { every } from './util/timing.ts'
 
 const exitFailed = 1
 /**
@@ -87,29 +86,12 @@ const exitFailed = 1
  * period.
  */
 const stopTimeoutMs = 20_000
-/** The sampling interval of event loop utilization. */
-const loadIntervalMs = 1_000
+/** The HTTP ports open after this long in any case, so that a node with a failing disk responds to probes. */
+const httpDelayMaxMs = 2 * startupWaitMaxMs
 const selfDialTimeoutMs = 3_000
 
 const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
 const { version } = JSON.parse(manifest) as { version: string }
-
-/**
- * Starts sampling event loop utilization, in percent, and returns a getter. It also triggers GC while the
- * node is idle.
- */
-function startLoadMeter(clock: Clock): () => number {
-  const collectIfIdle = createIdleCollector(processHeap())
-  let last = performance.eventLoopUtilization()
-  let percent = 0
-  every(clock, loadIntervalMs, () => {
-    const now = performance.eventLoopUtilization()
-    percent = performance.eventLoopUtilization(now, last).utilization * 100
-    last = now
-    collectIfIdle(percent)
-  })
-  return () => percent
-}
 
 /**
  * Returns whether a terminal is attached. SIGHUP stops the node if its terminal has closed, and otherwise
@@ -152,7 +134,6 @@ class NodeProcess {
   readonly #httpApp: HttpApp
   readonly #dns = new DnsResolver(systemClock())
   readonly #skipStopDelay = Promise.withResolvers<void>()
-  readonly #fenced = Promise.withResolvers<void>()
   readonly #watchdog = new Watchdog()
   readonly #address: OwnAddress
   readonly #readSharedSettings: () => SharedSettings
@@ -335,31 +316,20 @@ class NodeProcess {
     })
     process.on('uncaughtException', (error) => this.#onUnhandled(error, 'an unexpected error'))
     process.on('unhandledRejection', (error) => this.#onUnhandled(error, 'an unexpected rejection'))
+    await this.#checkPorts()
     const audience = adminHttp === null ? 'everybody' : 'shoppers'
     const servers = await this.#createServers(http, audience)
     const adminServers = adminHttp === null ? [] : await this.#createServers(adminHttp, 'everybody')
     if (https !== null)
       await this.#httpApp.listenPublic(https, audience, (host) => findListenHosts(host, this.#dns))
-    await this.#node.start()
-    this.#storage.watch({
-      stores: this.#stores,
-      imageDirectory: getImageDirectory(this.#flags.dataDirectory),
-      fence: (fence) => {
-        this.#httpApp.fence(fence)
-        this.#node.fence()
-        this.#fenced.resolve()
-      },
-      scrubber: this.#node.parts.scrubber,
-    })
-    this.#address.start({ clock: systemClock(), logger: this.#logger })
-    this.#watchdog.start(systemClock(), this.#logger)
+    const started = this.#start()
     // An open port would hold shoppers' requests until the node has reached the other members. After a
-    // refused connection, clients and load balancers try another node. A fenced node never reaches the
-    // members, and must still respond to probes.
-    await Promise.race([this.#node.parts.homes.startup.pending, this.#fenced.promise])
+    // refused connection, clients and load balancers try another node.
+    await Promise.race([started.then(() => this.#node.parts.homes.startup.pending), sleep(httpDelayMaxMs)])
     if (this.#stopping) return
     await this.#open(servers, audience)
     if (adminHttp !== null) await this.#open(adminServers, 'everybody')
+    await started
     if (shop !== null && !this.#storage.isFenced) servers[0]?.share(shop)
     this.#logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
     if (publicUrl === null)
@@ -367,6 +337,21 @@ class NodeProcess {
         { shopUrl },
         'links in e-mails point to this node; set --public-url to the shop’s URL',
       )
+  }
+
+  async #start(): Promise<void> {
+    await this.#node.start()
+    this.#storage.watch({
+      stores: this.#stores,
+      imageDirectory: getImageDirectory(this.#flags.dataDirectory),
+      fence: (fence) => {
+        this.#httpApp.fence(fence)
+        this.#node.fence()
+      },
+      scrubber: this.#node.parts.scrubber,
+    })
+    this.#address.start({ clock: systemClock(), logger: this.#logger })
+    this.#watchdog.start(systemClock(), this.#logger)
   }
 
   /** An extension's error has not touched the node's own state, so the node goes on. */
@@ -385,11 +370,23 @@ class NodeProcess {
     if (!this.#storage.isFenced) this.fail(error, what)
   }
 
-  /** Returns a closed server for each IP address of `host`. It fails now if one could not be opened. */
-  async #createServers({ host, port }: Address, audience: Audience): Promise<HttpServer[]> {
-    const addresses = (await findListenHosts(host, this.#dns)).map((one) => ({ host: one, port }))
-    for (const address of addresses) await checkBindable(address)
-    return addresses.map((address) => this.#httpApp.createServer(address, audience))
+  /** Returns an address for each IP address of `host`. */
+  async #expand({ host, port }: Address): Promise<Address[]> {
+    return (await findListenHosts(host, this.#dns)).map((one) => ({ host: one, port }))
+  }
+
+  /** Fails before the node contacts its peers if an HTTP port is in use, or is given twice. */
+  async #checkPorts(): Promise<void> {
+    const { http, adminHttp, https, p2pListen } = this.#flags
+    const given = [http, adminHttp, https?.address, https?.redirect].flatMap((address) => address ?? [])
+    // The transport reports its other failures better.
+    const p2p = parseAddress(p2pListen)
+    if (given.some(({ port }) => port === p2p.port)) given.push(p2p)
+    await checkBindable((await Promise.all(given.map((address) => this.#expand(address)))).flat())
+  }
+
+  async #createServers(address: Address, audience: Audience): Promise<HttpServer[]> {
+    return (await this.#expand(address)).map((one) => this.#httpApp.createServer(one, audience))
   }
 
   async #open(servers: readonly HttpServer[], audience: Audience): Promise<void> {

@@ -49,3 +49,16 @@ test('a starting node stops gracefully', async () => {
     expect(cluster.log('n3')).toContain('"msg":"stopped"')
   })
 })
+
+test('a port that is given twice ends the start before the node opens its port for peers', async () => {
+  await withCluster({ nodes: 1 }, async (cluster) => {
+    await cluster.crash('n1')
+    const { port } = cluster.address('n1')
+    for (const taken of [port, port + 1_000]) {
+      const logged = cluster.log('n1').length
+      cluster.env['SOUK_ADMIN_HTTP'] = `127.0.0.1:${taken}`
+      await expect(cluster.restart('n1')).rejects.toThrow('EADDRINUSE')
+      expect(cluster.log('n1').slice(logged)).not.toContain('accepting peers')
+    }
+  })
+})

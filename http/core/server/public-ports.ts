@@ -149,7 +149,7 @@ export class PublicPorts {
    */
   async start(): Promise<void> {
     const { https, redirect } = this.#addresses
-    for (const address of [...https, ...redirect]) await checkBindable(address)
+    await checkBindable([...https, ...redirect])
     this.#shop.node.portGate.checked.on(() => this.#update())
     this.#shop.node.settings.onChange(() => this.#update())
   }

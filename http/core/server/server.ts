@@ -234,13 +234,16 @@ export function rejectAll(
 }
 
 /**
- * Binds an address and releases it again, so that a port that opens later fails the start now.
+ * Binds all addresses together and releases them again, for ports that open later. That also finds two that
+ * collide.
  * @throws The system's error, such as EADDRINUSE.
  */
-export async function checkBindable(address: Address): Promise<void> {
-  const listener = createListener()
-  await once(listener.listen(address), 'listening')
-  listener.close()
+export async function checkBindable(addresses: readonly Address[]): Promise<void> {
+  using listeners = new DisposableStack()
+  for (const address of addresses) {
+    const listener = listeners.adopt(createListener(), (one) => void one.close())
+    await once(listener.listen(address), 'listening')
+  }
 }
 
 /** Creates an HTTP server for the app. Connections to `address` are refused until `open`. */

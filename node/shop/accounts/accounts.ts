@@ -214,19 +214,16 @@ export class UserService {
   }
 
   /**
-   * Returns the user's profile and home assignment.
-   * @throws `no-home`, and like `getProfile`
+   * Returns the user's profile and home assignment. If no voter responds, the profile has only the id and
+   * kind.
+   * @throws `unauthorized` if the account was deleted
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
-    const [info, assignment] = await Promise.all([this.getProfile(user), this.#context.homes.assign(user)])
+    const [info, assignment] = await Promise.all([this.#describeUser(user), this.#context.homes.assign(user)])
     return { user: info, assignment }
   }
 
-  /**
-   * Returns the user's profile. If no voter responds, it has only the id and kind.
-   * @throws `unauthorized` if the account was deleted
-   */
-  async getProfile(user: UserId): Promise<UserInfo> {
+  async #describeUser(user: UserId): Promise<UserInfo> {
     if (isGuest(user)) return { id: user, kind: 'guest' }
     const { log, logger } = this.#context
     try {
@@ -256,7 +253,7 @@ export class UserService {
    * @throws `forbidden` for a wrong current password, `unauthorized` if the account was deleted, `conflict`
    */
   async changePassword({ user, current, password }: PasswordChange): Promise<LogIndex> {
-    const previousHash = await this.verifyPassword(user, current)
+    const { passwordHash: previousHash } = await this.verifyPassword(user, current)
     const passwordHash = await this.#context.hasher.hash(password, 'owner')
     return await this.endSessions(setPassword, { user, previousHash, passwordHash })
   }
@@ -269,7 +266,7 @@ export class UserService {
     const email = cleanEmail(change.email)
     if (!accountRecordSchema.shape.email.safeParse(email).success)
       throw new SoukError('invalid-request', 'not a valid e-mail address')
-    const previousHash = await this.verifyPassword(user, change.password)
+    const { passwordHash: previousHash } = await this.verifyPassword(user, change.password)
     return await this.endSessions(setEmail, { user, previousHash, email })
   }
 
@@ -342,15 +339,15 @@ export class UserService {
   }
 
   /**
-   * Verifies the password and returns its hash, so that a later command can check that it has not changed
-   * since.
+   * Verifies the password and returns the account, so that a later command can check that its hash has not
+   * changed since.
    */
-  async verifyPassword(user: UserId, password: string): Promise<string> {
+  async verifyPassword(user: UserId, password: string): Promise<AccountRecord> {
     if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
-    const { passwordHash } = await this.#accountById(user)
-    if (!(await this.#context.hasher.verify(password, passwordHash)))
+    const account = await this.#accountById(user)
+    if (!(await this.#context.hasher.verify(password, account.passwordHash)))
       throw new SoukError('forbidden', 'the current password is wrong')
-    return passwordHash
+    return account
   }
 
   async #accountById(user: UserId): Promise<AccountRecord> {

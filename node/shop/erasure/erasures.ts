@@ -3,7 +3,7 @@ import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
-import { isSoukError, ignoreNotFound } from '../../util/errors.ts'
+import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
@@ -99,14 +99,19 @@ export class ErasureService {
    * they close. Throws like `UserService.changePassword`.
    */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
-    const previousHash = await this.#users.verifyPassword(user, password)
+    const account = await this.#users.verifyPassword(user, password)
     const { log } = this.#context
-    for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0;)
-      await log.submit(eraseOrders, { orders })
-    // Anybody can register any address, so only a verified one speaks for its subscription.
-    const { email, isEmailVerified } = await this.#users.getProfile(user)
-    if (email !== undefined && isEmailVerified === true) await this.#eraseSubscriber(email)
-    await this.#users.endSessions(eraseAccount, { user, previousHash })
+    let hasErased = false
+    try {
+      for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0; hasErased = true)
+        await log.submit(eraseOrders, { orders })
+      // Anybody can register any address, so only a verified one speaks for its subscription.
+      if (account.isEmailVerified === true && (await this.#eraseSubscriber(account.email))) hasErased = true
+      await this.#users.endSessions(eraseAccount, { user, previousHash: account.passwordHash })
+    } catch (error) {
+      if (hasErased) rethrowAfterSideEffect('some of the account’s data was erased', error)
+      throw error
+    }
   }
 
   /**

@@ -1,9 +1,10 @@
 /** The mailing list on a simulated cluster. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { requestsMax, toLinkToken } from '../../../../node/shop/subscribers/subscriber.ts'
 import { dayMs, hourMs } from '../../../../node/util/durations.ts'
+import { noPrimary } from '../../../../node/util/timing.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createStateMachine, orderId } from '../../../fixtures/stores.ts'
@@ -154,6 +155,26 @@ test('deleting an account erases its subscription only if its address is verifie
     await cluster.run(api.erasures.deleteAccount({ user, password }))
     expect((await list.find())?.status).toBe(isVerified ? undefined : 'subscribed')
   }
+})
+
+test('a deletion during an election erases the subscription, and does not deny that it has', async () => {
+  const cluster = await stockedCluster(1)
+  const [{ api, parts }, list, password] = [cluster.primary!, useList(cluster), 'correct horse']
+  await list.load(email)
+  const user = (await cluster.run(api.users.register({ email, password }))).user.id
+  await cluster.run(api.customers.verifyEmail(user, 0))
+  // A read with a short timeout does not outlast the election, and neither does the last write.
+  const query = parts.log.query.bind(parts.log)
+  vi.spyOn(parts.log, 'query').mockImplementation((definition, request, options) =>
+    options?.timeoutMs === undefined
+      ? query(definition, request, options)
+      : Promise.reject(noPrimary('none')),
+  )
+  vi.spyOn(parts.users, 'endSessions').mockRejectedValueOnce(noPrimary('none'))
+  const erase = () => cluster.run(api.erasures.deleteAccount({ user, password }))
+  await expect(erase()).rejects.toMatchObject({ code: 'outcome-unknown' })
+  expect(await list.find()).toBeNull()
+  await erase()
 })
 
 test('confirmations are limited, and use up no limit of password resets', async () => {

@@ -15,14 +15,14 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { Agent } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { canConnect } from '../../../node/process/enrollment.ts'
 import { runtimeFlags } from '../../../node/process/runtime-flags.ts'
 import type { NodeCondition } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
-import { sendRequest, type Request } from '../workload/http.ts'
+import { sendRequest } from '../workload/http.ts'
 import { clockEnvironment, command, fsyncArguments, priorityArguments } from './abilities.ts'
 import type { NodeAddress } from './network.ts'
 
@@ -61,8 +61,9 @@ export type HostOptions = {
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
   /**
-   * Whether the main thread gets real-time priority once the node is ready. A node that starts takes two
-   * cores for seconds, at any pace of the clients. On hosts of their own, the others would not notice that.
+   * Whether the main thread gets real-time priority once clients can connect to the node. Until then it
+   * takes two cores for seconds, at any pace of the clients. On hosts of their own, the others would not
+   * notice that.
    */
   readonly hasPriority: boolean
 }
@@ -169,27 +170,21 @@ export class Host {
 
   /** Waits until the node is ready, and marks it live. Throws if it exits or times out. */
   async ready(): Promise<void> {
-    const deadlineMs = performance.now() + readyTimeoutMs
-    // Node.js accepts one connection in each turn of its event loop. A node that has no priority yet has few
-    // turns, so each new connection would wait behind those of all clients, and time out there.
-    const agent = new Agent({ keepAlive: true })
-    try {
-      while (!(await this.isReady({ agent, timeoutMs: readyTimeoutMs }))) {
-        if (this.#child === null) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
-        if (performance.now() > deadlineMs)
-          throw new Error(`${this.name} does not become ready:\n${this.logTail()}`)
-        await sleep(readyPollMs)
-      }
-    } finally {
-      agent.destroy()
-    }
+    // The kernel accepts a connection even while the node gets no core, and so could not respond.
+    await this.#waitUntil(() => canConnect(new URL(this.url).host))
     if (this.#options.hasPriority) await command('chrt', ...priorityArguments, '--pid', '1', String(this.pid))
+    await this.#waitUntil(async () => (await sendRequest(`${this.url}/readyz`, {})).status === 200)
     this.set('live')
   }
 
-  async isReady(request: Request = {}): Promise<boolean> {
-    const response = await sendRequest(`${this.url}/readyz`, request)
-    return response.status === 200
+  async #waitUntil(isReached: () => Promise<boolean>): Promise<void> {
+    const deadlineMs = performance.now() + readyTimeoutMs
+    while (!(await isReached())) {
+      if (this.#child === null) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
+      if (performance.now() > deadlineMs)
+        throw new Error(`${this.name} does not become ready:\n${this.logTail()}`)
+      await sleep(readyPollMs)
+    }
   }
 
   async kill(): Promise<void> {

@@ -3,7 +3,7 @@
  * been killed.
  */
 
-import { request as open, type Agent, type IncomingMessage } from 'node:http'
+import { request as open, type IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
 
 export type Request = {
@@ -15,8 +15,6 @@ export type Request = {
   readonly raw?: string | Uint8Array
   readonly headers?: { readonly [name: string]: string }
   readonly timeoutMs?: number
-  /** Keeps the connection for the next request with the same agent. */
-  readonly agent?: Agent
 }
 
 export type HttpResponse = {
@@ -46,11 +44,11 @@ function parseJson(body: string): unknown {
 }
 
 function buildHeaders(
-  { token, key, json, headers, agent }: Request,
+  { token, key, json, headers }: Request,
   body: string | Uint8Array | undefined,
 ): Record<string, string> {
   return {
-    connection: agent === undefined ? 'close' : 'keep-alive',
+    connection: 'close',
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     ...(key === undefined ? {} : { 'idempotency-key': key }),
     ...(json === undefined ? {} : { 'content-type': 'application/json' }),
@@ -83,7 +81,7 @@ export async function sendRequest(url: string, request: Request): Promise<HttpRe
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const outgoing = open(
         url,
-        { method, headers: buildHeaders(request, body), signal, agent: request.agent ?? false },
+        { method, headers: buildHeaders(request, body), signal, agent: false },
         resolve,
       )
       outgoing.once('error', reject)

@@ -23,7 +23,8 @@ export function hasPersonalData(intent: OrderIntent): boolean {
 
 /**
  * Returns whether a cart is to be merged into an account's, has a pending order, or has personal data to
- * remove after one.
+ * remove after one. A merged guest's cart stays so for good: a replica appends edits without loading the
+ * cart, and could not set the flag again.
  */
 export function needsMoreWork(document: CartDocument): boolean {
   return (

@@ -157,7 +157,7 @@ export const priorityArguments = ['--reset-on-fork', '--rr']
 
 async function tryPriority(): Promise<string> {
   await command('chrt', ...priorityArguments, '1', 'true')
-  return 'the event loops of live nodes run before all other threads'
+  return 'the event loops of reachable nodes run before all other threads'
 }
 
 /** Probes each wanted kind of fault once. */

@@ -5,6 +5,8 @@ import { Progress } from './terminal.ts'
 const pollIntervalMs = 50
 /** The poll interval for operations that take minutes. */
 export const slowPollIntervalMs = 500
+/** A node opens its HTTP port within ten seconds, once it has loaded. */
+export const startTimeoutMs = 15_000
 
 /** Calls `check` until it returns true, at least once. Returns false on timeout. */
 export async function waitUntil(

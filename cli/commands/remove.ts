@@ -3,6 +3,7 @@ import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
 import { Progress } from '../terminal.ts'
+import { startTimeoutMs, waitUntil } from '../wait.ts'
 
 /**
  * `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other
@@ -31,7 +32,9 @@ export const command = defineCommand({
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
     // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may
     // prevent. Only that node can confirm that it has handed its carts to other members.
-    const responds = (await fetchClusterStatus(member.url))?.node === node
+    const isReachable = async (): Promise<boolean> => (await fetchClusterStatus(member.url))?.node === node
+    // A node reports that it drains while it starts, and its HTTP port is closed then.
+    const responds = await waitUntil(isReachable, member.alive && member.draining ? startTimeoutMs : 0)
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)
     using progress = new Progress()

@@ -8,7 +8,7 @@ import { deriveNodeUrl } from '../../node/process/reachable.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
 import { CliError } from '../errors.ts'
-import { slowPollIntervalMs, waitUntil, waitWithProgress } from '../wait.ts'
+import { slowPollIntervalMs, startTimeoutMs, waitUntil, waitWithProgress } from '../wait.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
 import { findDomain, withPortOf } from './preflight.ts'
@@ -18,8 +18,6 @@ import { toLocalUrl } from './settings-file.ts'
 const certificateTimeoutMs = 120_000
 /** A node opens its public ports a moment after it is ready. */
 const openTimeoutMs = 5_000
-/** A node opens its HTTP port within ten seconds, once it has loaded. */
-const startTimeoutMs = 15_000
 /** The problems that a new member causes, and that end by themselves. */
 const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
 

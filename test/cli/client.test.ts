@@ -132,6 +132,29 @@ test('does not report a completed hand-off for an unreachable node', async () =>
   expect(result).toMatchObject({ text: expect.stringContaining('Wait a minute') })
 })
 
+test('waits for the hand-off of a node that was still starting', async () => {
+  const answer =
+    (body: object): Handler =>
+    (_request, response) =>
+      void response.setHeader('Souk-Node', 'any').end(JSON.stringify(body))
+  const listen = async (handler: Handler): Promise<string> => {
+    const server = createServer(handler).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    onTestFinished(() => void server.close().closeAllConnections())
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  }
+  let requests = 0
+  const starting = await listen((request, response) => {
+    if (++requests === 1) request.socket.destroy()
+    else answer({ node: 'n2', settled: true, members: [] })(request, response)
+  })
+  const members = [{ node: 'n2', url: starting, alive: true, draining: true }]
+  const url = await listen(answer({ node: 'n1', condition: healthy, members }))
+  const flags = { url, adminTokenFile: tokenFile, json: false, wait: 1, yes: false }
+  const result = await remove.run({ flags, operands: ['n2'], variables: {}, commands: loadCommands })
+  expect(result).toMatchObject({ text: 'n2 left the cluster. Stop it now.' })
+})
+
 test('rejects a server that is not a Souk node, and a closed port', async () => {
   const foreignServer = createServer((_request, response) => void response.end('{"members":[]}')).listen(0)
   await once(foreignServer, 'listening')

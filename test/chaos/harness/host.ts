@@ -170,15 +170,18 @@ export class Host {
 
   /** Waits until the node is ready, and marks it live. Throws if it exits or times out. */
   async ready(): Promise<void> {
+    const deadlineMs = performance.now() + readyTimeoutMs
     // The kernel accepts a connection even while the node gets no core, and so could not respond.
-    await this.#waitUntil(() => canConnect(new URL(this.url).host))
+    await this.#waitUntil(deadlineMs, () => canConnect(new URL(this.url).host))
     if (this.#options.hasPriority) await command('chrt', ...priorityArguments, '--pid', '1', String(this.pid))
-    await this.#waitUntil(async () => (await sendRequest(`${this.url}/readyz`, {})).status === 200)
+    await this.#waitUntil(
+      deadlineMs,
+      async () => (await sendRequest(`${this.url}/readyz`, {})).status === 200,
+    )
     this.set('live')
   }
 
-  async #waitUntil(isReached: () => Promise<boolean>): Promise<void> {
-    const deadlineMs = performance.now() + readyTimeoutMs
+  async #waitUntil(deadlineMs: number, isReached: () => Promise<boolean>): Promise<void> {
     while (!(await isReached())) {
       if (this.#child === null) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
       if (performance.now() > deadlineMs)

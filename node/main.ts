@@ -330,6 +330,7 @@ class NodeProcess {
     await this.#open(servers, audience)
     if (adminHttp !== null) await this.#open(adminServers, 'everybody')
     await started
+    if (this.#stopping) return
     if (shop !== null && !this.#storage.isFenced) servers[0]?.share(shop)
     this.#logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
     if (publicUrl === null)

@@ -96,7 +96,8 @@ export class ErasureService {
 
   /**
    * Erases an account and its personal data at its owner's request. Open orders keep their contact data until
-   * they close. Throws like `UserService.changePassword`.
+   * they close. A retry after a failure erases the rest.
+   * @throws Like `UserService.changePassword`, and `outcome-unknown` once it has erased anything.
    */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const account = await this.#users.verifyPassword(user, password)

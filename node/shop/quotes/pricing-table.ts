@@ -50,7 +50,7 @@ const defaultAttributes = pickAttributes(variantDefaults)
  */
 export class PricingTable {
   readonly #appendEvent: AppendEvent<typeof pricingEventTypes>
-  readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
+  readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants' | 'supports'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
   /**
    * The parsed settings, and the newest revision of any setting when they were last compared with their row.
@@ -63,7 +63,7 @@ export class PricingTable {
 
   constructor(
     connection: Connection,
-    rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>,
+    rows: Pick<QuoteRows, 'settings' | 'products' | 'variants' | 'supports'>,
     appendEvent: AppendEvent<typeof pricingEventTypes>,
   ) {
     this.#appendEvent = appendEvent

@@ -140,7 +140,7 @@ test('waits for the hand-off of a node that was still starting', async () => {
   const listen = async (handler: Handler): Promise<string> => {
     const server = createServer(handler).listen(0, '127.0.0.1')
     await once(server, 'listening')
-    onTestFinished(() => void server.close().closeAllConnections())
+    onTestFinished(() => server.close().closeAllConnections())
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   }
   let requests = 0

@@ -156,7 +156,7 @@ export class BackupDirectory implements BackupStorage {
     }
   }
 
-  async write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number> {
+  async write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel) {
     const files = this.#files
     const part = join(this.#path, `unfinished-${this.#node}.part`)
     await this.#create()
@@ -180,10 +180,11 @@ export class BackupDirectory implements BackupStorage {
       if ((await files.run('stat', part)).size !== sizeBytes)
         throw new Error(`${part} was changed while it was written`)
       const [newest] = await this.#list()
-      const name = toFileName((newest?.sequence ?? 0) + 1, atMs, getLabel())
+      const sequence = (newest?.sequence ?? 0) + 1
+      const name = toFileName(sequence, atMs, getLabel())
       await files.run('rename', part, join(this.#path, this.#key === null ? name : `${name}.age`))
       await files.run('fsync', this.#path)
-      return sizeBytes
+      return { sizeBytes, sequence }
     } catch (error) {
       // If this fails too, the next backup removes the file.
       await Promise.allSettled([files.run('rm', part, { force: true })])

@@ -7,10 +7,13 @@ const readBytesPerMs = 1_024
 /** A file can't be read once if another member deletes it meanwhile. */
 const failedReadsMax = 2
 
+/** A backup's date, and its position in the order in which its directory's backups were written. */
+export type WrittenBackup = { readonly atMs: number; readonly sequence: number }
+
 /** Reads the backups in a directory. */
 export interface BackupFiles {
-  /** Returns the name and the date of the backup that was written last, or null if there is none. */
-  findNewest(): Promise<{ readonly name: string; readonly atMs: number } | null>
+  /** Returns the backup that was written last, or null if there is none. */
+  findNewest(): Promise<(WrittenBackup & { readonly name: string }) | null>
   /** Yields a backup in pieces of about a megabyte. */
   read(name: string): AsyncIterable<Uint8Array>
 }
@@ -38,12 +41,12 @@ export class FileVerifier {
     this.#checkAtMs = context.clock.monotonicMs() + this.#intervalMs
   }
 
-  /** Starts a check if one is due. The directory must have a backup of `expectedAtMs`, or a later one. */
-  poll(expectedAtMs: number): void {
+  /** Starts a check if one is due. The directory must have the backup `expected`, or a later one. */
+  poll(expected: WrittenBackup): void {
     const { backupDamage, clock, logger } = this.#context
     if (clock.monotonicMs() < this.#checkAtMs || backupDamage.unrepaired() !== null) return
     this.#checkAtMs = Infinity
-    this.#check(expectedAtMs)
+    this.#check(expected)
       .then(
         () => (this.#failedReads = 0),
         (error: unknown) => {
@@ -58,20 +61,20 @@ export class FileVerifier {
       .finally(() => (this.#checkAtMs = clock.monotonicMs() + this.#intervalMs))
   }
 
-  /**
-   * Returns the name of the newest file. If it is older than `expectedAtMs`, reports that, and returns null.
-   */
-  async findExpected(expectedAtMs: number): Promise<string | null> {
+  /** Returns the name of the newest file. If it is older than `expected`, reports that, and returns null. */
+  async findExpected(expected: WrittenBackup): Promise<string | null> {
     const file = await this.#storage.findNewest()
-    // A file's date has whole seconds.
-    if (file !== null && file.atMs > expectedAtMs - 1_000) return file.name
+    // Neither order is enough. Members' calendars differ after an outage, and the sequence begins again in an
+    // emptied directory. A file's date has whole seconds.
+    if (file !== null && (file.sequence >= expected.sequence || file.atMs > expected.atMs - 1_000))
+      return file.name
     this.#context.backupDamage.report('the newest file is missing from --backup-to', null)
     return null
   }
 
-  async #check(expectedAtMs: number): Promise<void> {
+  async #check(expected: WrittenBackup): Promise<void> {
     const { backupDamage, clock, metrics } = this.#context
-    const name = await this.findExpected(expectedAtMs)
+    const name = await this.findExpected(expected)
     if (name === null || clock.monotonicMs() < this.#readAtMs) return
     const { isIntact, sizeBytes } = await matchesDigest(this.#storage.read(name))
     metrics.add('backup_verified_bytes_total', sizeBytes)

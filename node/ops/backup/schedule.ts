@@ -8,7 +8,7 @@ import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
 import type { BackupDamage } from './damage.ts'
-import { FileVerifier, type BackupFiles } from './file-verifier.ts'
+import { FileVerifier, type BackupFiles, type WrittenBackup } from './file-verifier.ts'
 import { abandonedMax, backupHeartbeat } from './messages.ts'
 import {
   shouldTakeBackup,
@@ -53,11 +53,12 @@ export type FileRetention = Required<Pick<ScheduleSettings, 'keep' | 'keepDays'>
  * by a timeout.
  */
 export interface BackupStorage extends BeaconStore, BackupFiles {
-  /**
-   * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves
-   * no file behind on failure.
-   */
-  write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number>
+  /** Writes a backup atomically. Calls `getLabel` after the last piece. Leaves no file behind on failure. */
+  write(
+    atMs: number,
+    pieces: AsyncIterable<Uint8Array>,
+    getLabel: () => BackupLabel,
+  ): Promise<{ sizeBytes: number; sequence: number }>
   /** Deletes old backups. Returns the name of the newest file of each cluster that goes beyond `covered`. */
   prune(retention: FileRetention): Promise<string[]>
   /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
@@ -94,7 +95,7 @@ export class BackupScheduler {
   readonly #unrecorded: (UserId | OrderId)[] = []
   #isTaking = false
   #failedUntilMs = 0
-  #newestAtMs = 0
+  #newest: WrittenBackup = { atMs: 0, sequence: 0 }
   #abandonedFiles: string[] = []
   /** Monotonic time at which this node first saw that a backup is due. */
   #dueSinceMs: number | null = null
@@ -121,7 +122,7 @@ export class BackupScheduler {
     const verifier = new FileVerifier(this.#context, schedule)
     schedule.storage
       .findNewest()
-      .then((newest) => (this.#newestAtMs = newest?.atMs ?? 0))
+      .then((newest) => (this.#newest = newest ?? this.#newest))
       .catch((error: unknown) => this.#logError(error, 'could not list the backups in --backup-to'))
       .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule, verifier)))
   }
@@ -179,7 +180,7 @@ export class BackupScheduler {
 
   #status(): BackupStatus {
     const isFailed = this.#context.clock.monotonicMs() < this.#failedUntilMs
-    return { state: this.#isTaking ? 'taking' : isFailed ? 'failed' : 'ready', newestAtMs: this.#newestAtMs }
+    return { state: this.#isTaking ? 'taking' : isFailed ? 'failed' : 'ready', newestAtMs: this.#newest.atMs }
   }
 
   /**
@@ -217,7 +218,7 @@ export class BackupScheduler {
     const live = candidates.filter(({ isAlive }) => isAlive)
     const newestAtMs = newestBackupAtMs(live)
     if (newestAtMs > 0 && live.find((one) => one.newestAtMs === newestAtMs)?.id === selfId)
-      verifier.poll(newestAtMs)
+      verifier.poll(this.#newest)
     const isDue = this.#ageMs() >= schedule.everyMs || backupDamage.unrepaired() !== null
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null
     if (this.#dueSinceMs === null) return
@@ -246,18 +247,18 @@ export class BackupScheduler {
     let index = 0
     const pieces = await backups.take((last) => (index = last))
     // The new file would hide that the directory was emptied.
-    if (this.#newestAtMs > 0 && this.#isPast(this.#newestAtMs) && backupDamage.unrepaired() === null)
-      await verifier.findExpected(this.#newestAtMs)
+    if (this.#newest.atMs > 0 && this.#isPast(this.#newest.atMs) && backupDamage.unrepaired() === null)
+      await verifier.findExpected(this.#newest)
     const damage = backupDamage.unrepaired()
     const { timelines } = stores.shop
     // Only a member takes backups, and a member knows its cluster.
     const cluster = stores.shop.clusterId()!
-    const sizeBytes = await storage.write(atMs, pieces, () => ({
+    const { sizeBytes, sequence } = await storage.write(atMs, pieces, () => ({
       origin: timelines.origin()!,
       cluster,
       index,
     }))
-    this.#newestAtMs = atMs
+    this.#newest = { atMs, sequence }
     if (damage !== null) backupDamage.markRepaired(damage)
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')

@@ -39,7 +39,7 @@ test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
   const [one, other] = ['n1', 'n2'].map((node) => open(path, node)) as [BackupDirectory, BackupDirectory]
   expect(await one.findNewest()).toBeNull()
-  expect(await one.write(noon, pieces('ab', 'c'), label(origin))).toBe(3)
+  expect(await one.write(noon, pieces('ab', 'c'), label(origin))).toEqual({ sizeBytes: 3, sequence: 1 })
   const names: string[] = []
   const looking = async function* (): AsyncGenerator<Uint8Array> {
     yield Buffer.alloc(2_000_000)

@@ -136,6 +136,15 @@ test('a flipped bit in the newest file is replaced at once, and displaces no int
   expect(storage.attempts).toBe(3)
 })
 
+test('a later file with an earlier date, from a member whose calendar is behind, is no damage', async () => {
+  const { cluster, storage } = await startWithDirectory()
+  const [first] = storage.files as [number]
+  await storage.write(first - 30_000, storage.read(String(first)))
+  await cluster.runFor(110_000)
+  expect(storage.attempts).toBe(3)
+  expect(listKinds(cluster)).toEqual([])
+})
+
 test('an emptied directory is a trouble until a new backup is written', async () => {
   const { cluster, storage } = await startWithDirectory()
   cluster.mayLog = /a backup failed/

@@ -14,6 +14,7 @@ import { CliError, ConfirmationRequiredError } from '../../cli/errors.ts'
 import { followEvents } from '../../cli/follow.ts'
 import { removeMember } from '../../cli/members.ts'
 import { importFile } from '../../cli/upload.ts'
+import { startServer } from '../fixtures/local-server.ts'
 
 let tokenFile = ''
 beforeAll(() => {
@@ -137,12 +138,7 @@ test('waits for the hand-off of a node that was still starting', async () => {
     (body: object): Handler =>
     (_request, response) =>
       void response.setHeader('Souk-Node', 'any').end(JSON.stringify(body))
-  const listen = async (handler: Handler): Promise<string> => {
-    const server = createServer(handler).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    onTestFinished(() => server.close().closeAllConnections())
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  }
+  const listen = async (handler: Handler): Promise<string> => `http://127.0.0.1:${await startServer(handler)}`
   let requests = 0
   const starting = await listen((request, response) => {
     if (++requests === 1) request.socket.destroy()

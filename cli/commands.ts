@@ -28,7 +28,6 @@ export const commandGroups = {
     remove: () => import('./commands/remove.ts'),
     replace: () => import('./commands/replace.ts'),
     upgrade: () => import('./commands/upgrade.ts'),
-    'skip-entry': () => import('./commands/skip-entry.ts'),
     'log-level': () => import('./commands/log-level.ts'),
     key: () => import('./commands/key.ts'),
     import: () => import('./commands/import.ts'),

@@ -91,12 +91,12 @@ groups:
           summary: '{{ $labels.instance }} has stopped applying the log. Its /readyz says why.'
           runbook: /usr/share/souk/docs/operating/troubles/not-ready.md
 
-      - alert: SoukEntryFailed
-        expr: souk_entry_failed == 1
+      - alert: SoukCommandFailed
+        expr: souk_command_failed == 1
         labels: { severity: critical }
         annotations:
-          summary: 'A log entry fails, or was skipped within a day. souk status at {{ $labels.instance }} names it.'
-          runbook: /usr/share/souk/docs/operating/troubles/failed-entry.md
+          summary: 'A request failed within a day. souk status at {{ $labels.instance }} names it.'
+          runbook: /usr/share/souk/docs/operating/troubles/failed-command.md
 
       - alert: SoukCatalogWrong
         expr: increase(souk_catalog_alarms_total[1h]) > 0

@@ -64,11 +64,11 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
 }
 
 /**
- * Leaves out what no restart affects. A skipped entry, for example, must not hold up the upgrade that fixes
+ * Leaves out what no restart affects. A failed command, for example, must not hold up the upgrade that fixes
  * its cause. Neither must a faulty extension. Settings differ until a rolling restart has ended.
  */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  const past = ['skipped-entry', 'backup-repaired', 'backup-abandoned', 'alias', 'settings-differ']
+  const past = ['failed-command', 'backup-repaired', 'backup-abandoned', 'alias', 'settings-differ']
   return condition.troubles.filter(({ kind }) => !past.includes(kind) && !kind.startsWith('extension-'))
 }
 

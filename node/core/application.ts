@@ -32,7 +32,7 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules
-  /** Increase it in a release that adds a command or a query, or changes a rule. */
+  /** Increase it in a release that adds a command, a query, a table or a column. */
   readonly featureLevel: number
 }): Application<Modules> {
   const { modules, featureLevel } = definition
@@ -72,6 +72,9 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
     modules.flatMap((module) => module.observe?.bind(module) ?? []),
   )
   const layout = createLayout(modules)
+  for (const [table, { columns }] of Object.entries(layout.columns))
+    for (const { name, level } of columns)
+      assert(level <= featureLevel, `the application has the feature level of ${table}.${name}`)
   return {
     modules,
     layout,

@@ -8,6 +8,7 @@ import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
 import type { AnyCommand, Command, Observer } from './log/commands.ts'
 import type { Rpc, Topic } from './network/messages.ts'
+import type { Trigger } from './sqlite/changesets.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
 import type { StorageDefinition } from './state/layout.ts'
@@ -96,6 +97,8 @@ type ModuleDefinition<
    * this module.
    */
   readonly commands?: readonly AnyCommand[]
+  /** SQL triggers on the tables of `shop.db`, by which the module follows the writes of another. */
+  readonly triggers?: readonly Trigger[]
   /** Sees the commands of all modules. See `Observer`. */
   observe?(
     rows: Core<Combined<Needs, 'rows'> & Rows>['stores']['shop'],
@@ -148,7 +151,7 @@ type ModuleDefinition<
   erasedIndex?(rows: Rows): LogIndex
   /**
    * Deletes an erased user's rows from `shop.db`. It runs within the erasing command, so it must be
-   * deterministic and bounded.
+   * bounded.
    */
   eraseUser?(rows: Rows, user: UserId): void
   /** Deletes an erased user's rows from `local.db`, on every node. */

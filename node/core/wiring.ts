@@ -35,8 +35,9 @@ import type { CoreOptions } from './options.ts'
 import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
 import { ConsistencyChecker } from './state/consistency-check.ts'
+import { CrashGuard } from './state/crash-guard.ts'
 import type { Stores } from './state/databases.ts'
-import { FailedEntries } from './state/failed-entries.ts'
+import { Evaluator } from './state/evaluator.ts'
 import { ReportRunner } from './state/reports/runner.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
@@ -66,7 +67,9 @@ function wireLog(options: Options) {
   const clusterTime = new ClusterClock({ ...options, shop })
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
-  const applier = new Applier({ ...base, log, local, starts: log.incarnation().starts })
+  const applier = new Applier({ ...base, log })
+  const crashGuard = new CrashGuard({ ...base, local })
+  const evaluator = new Evaluator({ ...base, crashGuard })
   /**
    * Each returns the index after which it still needs the log, or null. Compaction waits for them, within its
    * limits.
@@ -77,7 +80,7 @@ function wireLog(options: Options) {
     for (const read of logReaders) oldest = Math.min(oldest, read() ?? Infinity)
     return oldest === Infinity ? null : oldest
   }
-  const raftDriver = new RaftDriver({ ...base, applier, oldestRead })
+  const raftDriver = new RaftDriver({ ...base, applier, evaluator, oldestRead })
   raftDriver.applied.on(() => clusterTime.onApplied())
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
@@ -86,6 +89,7 @@ function wireLog(options: Options) {
   return {
     ...base,
     applier,
+    crashGuard,
     snapshotStore,
     logReaders,
     raftDriver,
@@ -109,6 +113,14 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     loadPercent: Math.max(0, base.loadPercent()),
     wallMs: Math.floor(base.clock.wallMs()),
   }))
+  failureDetector.report(() => {
+    const crashes = base.crashGuard.listOwn()
+    return crashes.length === 0 ? {} : { crashes }
+  })
+  base.crashGuard.listOthers = () =>
+    members
+      .list()
+      .flatMap(({ id }) => (id !== base.selfId && failureDetector.lastHeartbeat(id)?.crashes) || [])
   base.clusterTime.readPeerClocks = () => {
     const wallsMs = failureDetector.livePeers().flatMap((id) => failureDetector.readWallMs(id) ?? [])
     return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
@@ -148,10 +160,9 @@ export function wireCore(options: Options) {
   const fence = new TimelineFence(cluster)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
-  const failedEntries = new FailedEntries(cluster)
   const reports = new ReportRunner(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, fence, siblings, upgrades, failedEntries, reports },
+    core: { ...cluster, scrubber, homes, control, links, fence, siblings, upgrades, reports },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],

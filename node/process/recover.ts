@@ -5,7 +5,7 @@ import { mergeIndexes, skipAhead, type ClusterIndexes } from '../core/cluster/ti
 import type { AppliedState } from '../core/log/rows.ts'
 import { Applier } from '../core/state/applier.ts'
 import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
-import { application, type ShopStores } from '../modules.ts'
+import type { ShopStores } from '../modules.ts'
 import { forkTimeline, skipOrderNumbers } from '../ops/backup/fork.ts'
 import type {
   BackupComparison,
@@ -187,17 +187,10 @@ function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
   return lines
 }
 
-/** Applies the log through `index`. An entry that fails ends it early, unless `skipsFailures` is set. */
-function applyThrough(
-  { log, shop }: RecoveryStores,
-  index: LogIndex,
-  logger: Logger,
-  skipsFailures: boolean,
-): void {
-  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  if (skipsFailures) for (const _ of applier.replay(index));
-  else while (applier.applyNext(index).length > 0);
-  if (applier.applied.index < index && applier.failure === null)
+function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
+  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
+  applier.replay(index)
+  if (applier.applied.index < index)
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
 }
 
@@ -249,12 +242,12 @@ function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: Recovery
   stores.begin(marker)
   const survivor = inspectSurvivor(stores)
   if (stores.readClusterId('shop') !== marker.to) {
-    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger, false)
+    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
     // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and
     // event ids. The other voters may have given the old numbers to different entries. That also holds after
     // an entry that fails here.
     forkOnce(stores, marker)
-    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger, true)
+    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
     // The review comes last, so that those entries have the results that the old cluster may have reported.
     holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
@@ -384,15 +377,10 @@ export async function runRecovery(
     const marker =
       unfinished ??
       createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, ports)
-    const appliedIndex = stores.shop.applied().index
     recover(stores, marker, ports)
-    const skipped = stores.shop
-      .skippedEntries()
-      .filter(({ index }) => index > appliedIndex)
-      .map(({ index, kind }) => `Log entry ${index} (${kind}) fails, and was skipped. Its change is lost.\n`)
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
-      `recovered as cluster ${marker.to}, with ${orders}:\n${facts}${skipped.join('')}` +
+      `recovered as cluster ${marker.to}, with ${orders}:\n${facts}` +
       (shortfall === null ? '' : `${shortfall}.\n`) +
       listRenumbered(stores).join('') +
       listNextSteps(stores, marker)

@@ -19,3 +19,18 @@ export function isSameJson(one: unknown, other: unknown): boolean {
     isSameJson(left.get(key), right.get(key)),
   )
 }
+
+/**
+ * Returns the path of the first field of a JSON value that its copy lacks, such as `lines.0.note`, or null if
+ * the copy has them all.
+ */
+export function findMissingField(original: unknown, copy: unknown): string | null {
+  if (typeof original !== 'object' || original === null || typeof copy !== 'object' || copy === null)
+    return null
+  for (const [name, value] of Object.entries(original)) {
+    if (!Object.hasOwn(copy, name)) return name
+    const path = findMissingField(value, Reflect.get(copy, name))
+    if (path !== null) return `${name}.${path}`
+  }
+  return null
+}

@@ -4,8 +4,8 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { commandVersion, type Command } from '../../node/core/log/commands.ts'
-import { applyEntry } from '../../node/core/state/apply.ts'
+import type { Command } from '../../node/core/log/commands.ts'
+import { runCommand } from '../../node/core/state/apply.ts'
 import { openStores } from '../../node/core/state/databases.ts'
 import { application } from '../../node/modules.ts'
 import type { ProductChange, ProductPatch } from '../../node/shop/catalog/product.ts'
@@ -53,9 +53,9 @@ function apply(stores: OpenedStores, body: CommandBody): void {
   const { index, term, config } = stores.shop.applied()
   const id = `seeded-${index + 1}` as CommandId
   const atMs = Date.UTC(2026, 0, 1)
-  const command: Command = { v: commandVersion, id, atMs, clusterTimeMs: atMs, body }
+  const command: Command = { id, atMs, clusterTimeMs: atMs, body }
   stores.shop.transaction((tables) => {
-    const { result } = applyEntry(application.commands, tables, command, index + 1)
+    const { result } = runCommand(application.commands, tables, command, index + 1)
     if (!result.ok) throw new Error(`a seeded product was refused: ${formatMessage(result.message)}`)
     stores.shop.setApplied({ index: index + 1, term, config })
   })

@@ -11,7 +11,7 @@ import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecor
 import type { ClusterRows } from './members-table.ts'
 
 /** Reports that the member list has changed. */
-export const membersChanged = effect()
+export const membersChanged = effect('members.changed')
 
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
@@ -230,8 +230,8 @@ export const removeMember = command('member.remove', {
 
 /**
  * Raises the cluster's feature level to `level`, the level of every member's release. The entries after it
- * follow the new rules, and no member can go back. An automatic proposal names the `upgradedAtMs` that it has
- * waited for.
+ * may use what that level adds, so no member can go back. An automatic proposal names the
+ * `upgradedAtMs` that it has waited for.
  */
 export const finalizeUpgrade = command('upgrade.finalize', {
   level: 1,

@@ -16,6 +16,9 @@ import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
 
 const index = z.int().min(0)
+
+/** The most crashes that a member remembers and reports. */
+export const crashesMax = 8
 const term = z.int().min(0)
 /** Cluster time at the sender. */
 const clusterTimeMs = z.int().min(0)
@@ -161,6 +164,8 @@ export const heartbeatSchema = z.object({
   /** The users that the sender has served in the last seconds. */
   activeUsers: index,
   loadPercent: z.number().min(0),
+  /** The fingerprints of the requests during which a process of the sender has lately ended. */
+  crashes: z.array(index).max(crashesMax).optional(),
   /** The sender's wall clock. */
   wallMs: z.int(),
   catalogVersion: index,

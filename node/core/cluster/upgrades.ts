@@ -12,7 +12,7 @@ const memberListTimeoutMs = 4_000
 /** Where an upgrade stands. */
 export type UpgradeStatus = {
   /**
-   * `rolling`: the members run different releases. `pending`: they all have rules that are not in effect yet.
+   * `rolling`: the members run different releases. `pending`: they all have features that are not in use yet.
    * `none`: neither.
    */
   readonly state: 'none' | 'rolling' | 'pending'
@@ -43,8 +43,9 @@ export class UpgradeService {
     })
     every(clock, checkIntervalMs, () => {
       if (!log.isPrimary() || this.status().finalizesInMs !== 0) return
-      const { level, upgradedAtMs } = members.clusterLevel()!
-      log.submit(finalizeUpgrade, { level: level + 1, upgradedAtMs }).catch(ignoreExpected)
+      const { upgradedAtMs } = members.clusterLevel()!
+      const level = Math.min(...members.list().map((member) => member.level))
+      log.submit(finalizeUpgrade, { level, upgradedAtMs }).catch(ignoreExpected)
     })
   }
 
@@ -63,7 +64,7 @@ export class UpgradeService {
   }
 
   /**
-   * Puts the rules of the members' release into effect now. It does nothing if they already are.
+   * Puts the features of the members' release into effect now. It does nothing if they already are.
    *
    * @throws `conflict` if a member still runs an older release; `no-primary`; `outcome-unknown`.
    */

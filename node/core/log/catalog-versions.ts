@@ -38,7 +38,7 @@ export class VersionTable {
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-    connection.onReset(() => (this.#sizeBytes = null))
+    connection.onReset('catalog_versions', () => (this.#sizeBytes = null))
   }
 
   current(): CatalogState {
@@ -62,17 +62,17 @@ export class VersionTable {
   append<Stored extends Versioned>(record: Stored): void {
     const json = JSON.stringify(record)
     const sizeBytes = Buffer.byteLength(json)
-    const before = this.#size()
     // A version should never be appended twice. If it is, the row is replaced and the cached size is
     // invalidated.
     const replaced = this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', record.version)
     const sql = 'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, record.version, sizeBytes, json)
-    this.#sizeBytes = replaced > 0 ? null : before + sizeBytes
-    this.#dropOldest(record.version)
+    this.#sizeBytes = replaced > 0 || this.#sizeBytes === null ? null : this.#sizeBytes + sizeBytes
   }
 
-  #dropOldest(newest: CatalogVersion): void {
+  /** Deletes the versions that this node need not retain. That differs by node, so no command does it. */
+  dropOldest(): void {
+    const newest = this.current().version
     const needed = this.oldestNeeded() ?? newest
     for (;;) {
       const sql = 'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1'

@@ -1,12 +1,13 @@
+import { crc32 } from 'node:zlib'
 import { Emitter } from '../../util/emitter.ts'
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '../../util/ids.ts'
+import { findMissingField } from '../../util/json.ts'
 import { parseStored } from '../../util/stored.ts'
 import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import {
-  commandVersion,
   unsupported,
   type Command,
   type Proposal,
@@ -14,9 +15,11 @@ import {
   type AppliedEntry,
 } from './commands.ts'
 import { isInEffect, type Feature } from './feature-level.ts'
+import { LostAttempts } from './lost-attempts.ts'
 import { proposeRpc } from './messages.ts'
 import type { CommandResult } from './outcome.ts'
 import { WaiterMap } from './pending.ts'
+import type { Appended } from './proposal-batcher.ts'
 import { VoterReads, type LogClientOptions, type QueryDefinition, type QueryOptions } from './reads.ts'
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
@@ -31,7 +34,7 @@ const retryDelayMs = 50
  * The maximum number of proposals in flight at one node. Bounds memory, because each holds its command body.
  */
 const commandsInFlightMax = 10_000
-/** The maximum size of a command, which leaves headroom below the 4 MiB limit of a log entry. */
+/** The maximum size of a command's body. Its rows have their own limits (`encodeEntry`). */
 const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long a proposal with the option `waitLocal` waits for this node to apply the committed command. */
 const applyWaitMs = 2_000
@@ -47,6 +50,7 @@ export class LogClient {
   /** Waiters for entries that this node appended but has not yet applied, by log index. */
   readonly #entries = new WaiterMap<AppliedEntry>()
   readonly #inFlight = new Map<CommandId, Promise<Committed>>()
+  readonly #lostAttempts: LostAttempts
   readonly reads: VoterReads
   /** Emitted when this node learns of a new primary or term. */
   readonly changed = new Emitter()
@@ -60,6 +64,7 @@ export class LogClient {
 
   constructor(options: LogClientOptions) {
     this.#options = options
+    this.#lostAttempts = new LostAttempts(options.clock, (member) => options.failureDetector.alive(member))
     this.reads = new VoterReads(options, {
       waitForPrimary: () => this.#waitForPrimary(retryDelayMs),
       whilePrimary: (primary, response) => this.#whilePrimary(primary, response),
@@ -86,9 +91,16 @@ export class LogClient {
       for (const index of this.#entries.keys())
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
-    options.rpc.handle(proposeRpc, async (_from, { timeoutMs, ...proposal }) =>
-      this.proposeLocally(proposal, timeoutMs),
-    )
+    options.rpc.handle(proposeRpc, async (_from, { timeoutMs, ...proposal }) => {
+      // The proposer has validated the body, so a field that gets lost here is one of a newer release.
+      const body = options.checks.parse(proposal.body)
+      const field = findMissingField(proposal.body, body)
+      if (field === null) return await this.proposeLocally({ ...proposal, body }, timeoutMs)
+      throw new SoukError(
+        'conflict',
+        `${field} of ${body.kind} is not available until the primary is upgraded`,
+      )
+    })
   }
 
   /** Returns the last known primary, or null if none is known. */
@@ -123,8 +135,8 @@ export class LogClient {
   }
 
   /**
-   * Returns whether a command, a query or a change of a rule is in effect, as far as this node knows. Within
-   * a command, use `rows.supports` instead.
+   * Returns whether the cluster has the level of a feature, as far as this node knows. Within a command,
+   * use `rows.supports` instead.
    */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.#options.members.clusterLevel())
@@ -151,7 +163,9 @@ export class LogClient {
       throw overloaded('too many commands are in flight at this node')
     this.#proposalCount += 1
     try {
-      const proposal = { id, actor: this.#options.currentActor(), body: { kind: command.kind, ...fields } }
+      // The copy makes a command that runs on this node equal to one that has crossed the network.
+      const body = this.#options.checks.parse(JSON.parse(JSON.stringify({ kind: command.kind, ...fields })))
+      const proposal = { id, actor: this.#options.currentActor(), body }
       const { result, index } = await this.#proposeWithRetry(proposal, options.timeoutMs ?? proposeTimeoutMs)
       if (options.waitLocal === true) await this.#waitForLocalApply(index)
       if (!result.ok) throw new SoukError(result.code, result.message, result.data)
@@ -200,7 +214,8 @@ export class LogClient {
       // longer.
       if (!maybeSent && clock.monotonicMs() - startMs >= proposeTimeoutMs)
         throw diskFullError ?? noPrimary('no primary is accepting commands')
-      if (primary !== null) {
+      if (primary !== null && this.#lostAttempts.isHeld(proposal.id, primary)) maybeSent = true
+      else if (primary !== null) {
         try {
           return await this.#attempt(primary.id, proposal, Math.min(remainingMs, attemptTimeoutMs))
         } catch (error) {
@@ -208,7 +223,10 @@ export class LogClient {
           // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may
           // still commit.
           if (verdict === 'final') throw maybeSent && !isInvalidCommand(error) ? outcomeUnknown() : error
-          if (verdict === 'unknown') maybeSent = true
+          if (verdict === 'unknown') {
+            maybeSent = true
+            this.#lostAttempts.add(proposal.id, primary)
+          }
           // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
           if (isDiskFull(error)) diskFullError = error
           if (diskFullError !== null && !maybeSent && primaryTracker.voters().length === 1)
@@ -254,7 +272,7 @@ export class LogClient {
   }
 
   /**
-   * Appends a command to this node's log and waits until it is applied.
+   * Runs a valid command on this node, and waits until its entry is applied.
    * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in
    * time.
    */
@@ -290,16 +308,19 @@ export class LogClient {
 
   #append({ id, actor, body }: Proposal): Promise<Committed> {
     const { metrics, clock, clusterTime, checks, raftDriver } = this.#options
-    const command: Command = { v: commandVersion, id, ...clusterTime.stamp(), actor, body }
-    const refusal = checks.refusal(command)
+    const refusal = checks.refusal(body)
     if (refusal !== null) return Promise.reject(refusal)
-    const data = JSON.stringify(command)
-    if (Buffer.byteLength(data) > commandSizeBytesMax) {
+    const json = JSON.stringify(body)
+    const sizeBytes = Buffer.byteLength(json)
+    if (sizeBytes > commandSizeBytesMax) {
       return Promise.reject(new SoukError('too-large', 'the change is too large for one command'))
     }
+    const command: Command = { id, ...clusterTime.stamp(), actor, body }
     metrics.add('commands_proposed_total')
     const startMs = clock.monotonicMs()
-    const appended = raftDriver.propose(data).then(({ index }) => this.#waitForResult(command, index))
+    const appended = raftDriver
+      .propose({ command, sizeBytes, fingerprint: crc32(json) })
+      .then((entry) => this.#waitForCommit(entry))
     this.#inFlight.set(id, appended)
     const forget = () => this.#inFlight.delete(id)
     appended.then(() => {
@@ -309,19 +330,20 @@ export class LogClient {
     return appended
   }
 
-  /** Waits until the entry at `index` is applied, which may already have happened. */
-  #waitForResult(command: Command, index: LogIndex): Promise<Committed> {
-    const { id } = command
-    if (this.#options.raftDriver.appliedIndex >= index) {
-      const result = this.#options.checks.storedResult(command)
-      return result === null ? Promise.reject(entryOverwritten()) : Promise.resolve({ result, index })
+  /**
+   * Waits until an entry is applied, which may already have happened. Until then even a refusal is not true:
+   * it may rest on entries that never commit.
+   */
+  async #waitForCommit({ index, term, result }: Appended): Promise<Committed> {
+    const { raftDriver } = this.#options
+    if (raftDriver.appliedIndex >= index) {
+      if (raftDriver.raft.term !== term) throw outcomeUnknown()
+      return { result, index }
     }
     // If an earlier command still waits for this index, its entry was overwritten.
     this.#entries.reject(index, entryOverwritten)
-    return this.#entries.wait(index).then(({ command: applied, outcome }) => {
-      if (applied?.id !== id || outcome === null) throw entryOverwritten()
-      return { result: outcome.result, index }
-    })
+    if ((await this.#entries.wait(index)).term !== term) throw entryOverwritten()
+    return { result, index }
   }
 
   /** Rejects all locally appended commands that are still waiting with `outcome-unknown`. */

@@ -1,27 +1,23 @@
-import { z } from 'zod'
-import { actorSchema, type Actor } from '../../util/actor.ts'
+import type { z } from 'zod'
+import type { Actor } from '../../util/actor.ts'
 import type { Describe } from '../../util/audit.ts'
 import { SoukError } from '../../util/errors.ts'
-import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
-import { calendarSchema, type Calendar } from './calendar.ts'
-import type { ApplyOutcome, CommandResult } from './outcome.ts'
+import type { Raft } from '../raft/raft.ts'
+import type { Calendar } from './calendar.ts'
+import type { ApplyOutcome, CommandResult, Effect } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
 
-/** The body of a command in a log entry: its kind, and the fields that the kind defines. */
+/** The body of a command: its kind, and the fields that the kind defines. */
 export type CommandBody = { readonly kind: string }
-
-/** The command format version that this release writes. It refuses to apply a higher version. */
-export const commandVersion = 1
 
 /** Returns the error for a command or query above the cluster's feature level. */
 export function unsupported({ kind }: { readonly kind: string }): SoukError {
   return new SoukError('conflict', `${kind} is not available until the upgrade is finalized`)
 }
 
-/** A state machine command, as stored in a log entry. */
+/** A request to change the state. Only the primary runs it, and the log carries the rows that it wrote. */
 export type Command = {
-  readonly v: typeof commandVersion
   readonly id: CommandId
   /**
    * The date and time at proposal, as the members' clocks agree on it. The state machine never reads a clock
@@ -39,15 +35,12 @@ export type Command = {
 /** A command before the primary has stamped it. */
 export type Proposal = Pick<Command, 'id' | 'actor' | 'body'>
 
-/** Validates the fields of a command other than its body. */
-export const envelopeSchema = z.object({
-  v: z.literal(commandVersion),
-  id: commandIdSchema,
-  atMs: z.number().min(0),
-  clusterTimeMs: z.int().min(0),
-  calendar: calendarSchema.optional(),
-  actor: actorSchema.optional(),
-})
+/** A valid command that waits to run. `fingerprint` is a checksum of its body, and `sizeBytes` its size. */
+export type CommandRequest = {
+  readonly command: Command
+  readonly fingerprint: number
+  readonly sizeBytes: number
+}
 
 /** The timestamp and log index of a command. */
 export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
@@ -55,18 +48,17 @@ export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 type Definition<Rows, Body, Value, Stored> = {
   /**
    * The feature level that introduced the command. The primary accepts the command only once the cluster has
-   * that level, because a voter must halt at a kind that it does not know. A new command takes its release's
-   * level.
+   * that level, because an older primary could not run it. A new command takes its release's level.
    */
   readonly level: number
-  /**
-   * The schema of the body. Never widen it after a release, or old and new voters would disagree; add a new
-   * kind.
-   */
+  /** The schema of the body. It may gain optional fields: an older primary refuses a request with one. */
   readonly body: z.ZodType<Body>
   /** Validates the result at the proposer, which may have received it over the network. */
   readonly result?: z.ZodType
-  /** Changes the rows on every voter. It must be deterministic: no clock, no randomness and no I/O. */
+  /**
+   * Changes the rows, on the primary. The change may never commit, so it must do nothing else. It uses no
+   * clock, randomness or I/O.
+   */
   readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
   /**
    * Set to keep the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands are
@@ -75,7 +67,7 @@ type Definition<Rows, Body, Value, Stored> = {
   readonly isRepeatableForDay?: true
   /**
    * Declares the command's entries in the audit log. It runs before `apply` if the command has an actor, and
-   * returns the function that describes the change afterwards. Both must be deterministic.
+   * returns the function that describes the change afterwards.
    */
   audit?(rows: NoInfer<Rows>, body: NoInfer<Body>): Describe
   /** Returns who has asked for the command, if it belongs to a job that outlasts their request. */
@@ -121,17 +113,22 @@ export function command<const Kind extends string, Rows, Body extends object, Va
 
 /**
  * Runs before a new command is applied. It may return a function, which gets the result in the same
- * transaction if the command has succeeded. Both must be deterministic.
+ * transaction if the command has succeeded.
  */
 export type Observer<Rows = never> = (
   rows: Rows,
   command: Command,
 ) => ((result: unknown, index: LogIndex) => void) | null
 
-/** The checks that the primary runs before it appends a command. */
+/** The checks of a command before it runs. */
 export type CommandChecks = {
-  /** Returns an error if the command is malformed or above the cluster's feature level, otherwise null. */
-  refusal(command: Command): SoukError | null
+  /**
+   * Returns the body without the fields that this release does not know.
+   * @throws `invalid-request`
+   */
+  parse(body: unknown): CommandBody
+  /** Returns an error if the command is above the cluster's feature level, otherwise null. */
+  refusal(body: CommandBody): SoukError | null
   /**
    * Returns the stored result of a duplicate command, or null if the command is new or its result has
    * expired.
@@ -139,24 +136,28 @@ export type CommandChecks = {
   storedResult(command: Pick<Command, 'id' | 'body'>): CommandResult | null
 }
 
-/** An applied log entry. `command` and `outcome` are null for entries that hold no command. */
+/** An applied log entry. */
 export type AppliedEntry = {
   readonly index: LogIndex
   readonly term: Term
-  readonly command: Command | null
-  readonly outcome: ApplyOutcome | null
+  readonly effect?: Effect | undefined
 }
 
-/** A committed entry that this node could not apply. It has changed nothing. */
-export type EntryFailure = {
-  readonly index: LogIndex
-  readonly term: Term
-  /** The kind of its command, or `unknown`. */
-  readonly kind: string
-  /** True if the process ended while applying it, which a lack of memory can cause too. */
-  readonly isCrash: boolean
-  /** True if an earlier process may have applied it, and told a client so, before its rows were lost. */
-  readonly isReplay: boolean
+/** The primary's log, including the entries that are not committed yet. */
+export type LogView = Pick<Raft, 'term' | 'lastIndex' | 'entries'>
+
+/** The data of a command's log entry, and the result that the command has if that entry commits. */
+export type Evaluation = { readonly data: string; readonly result: CommandResult }
+
+/** Runs commands on the primary. */
+export interface CommandEvaluator {
+  /**
+   * Runs the first of the requests on the state at the end of the log, and leaves no trace of that. Their
+   * entries must be the next ones in this term. Returns none while too much of the log is not applied yet.
+   *
+   * @throws A failure of the storage.
+   */
+  evaluate(requests: readonly CommandRequest[], log: LogView): Evaluation[]
 }
 
 /** The replicated state machine. It applies each committed entry exactly once, in log order. */
@@ -164,8 +165,6 @@ export interface StateMachine {
   readonly applied: AppliedState
   /** The reason why applying has stopped, or null while it runs. */
   readonly halted: string | null
-  /** The next entry, if it has failed. Applying waits until it is skipped, or a snapshot passes it. */
-  readonly failure: EntryFailure | null
   applyNext(commitIndex: LogIndex): AppliedEntry[]
   halt(reason: string): void
   /** Reloads the applied state after a snapshot install. */

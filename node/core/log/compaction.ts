@@ -33,7 +33,7 @@ export type LogExtent = {
   readonly needed: readonly LogIndex[]
   /**
    * Entries through this index are compacted regardless of the log's size, because they hold erased personal
-   * data or damage, or must not be replayed.
+   * data or damage.
    */
   readonly erasedIndex: LogIndex
 }
@@ -61,7 +61,7 @@ export function compactionIndex(extent: LogExtent, limits = productionLimits): L
  * snapshot download or a backup continues.
  */
 export function planCompaction(
-  { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex; replayBarrier(): LogIndex } },
+  { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex } },
   appliedIndex: LogIndex,
   progress: ReadonlyMap<MemberId, MemberProgress>,
   oldestRead: LogIndex | null,
@@ -79,7 +79,7 @@ export function planCompaction(
     appliedIndex,
     sizeBytes: log.sizeBytes(),
     needed,
-    erasedIndex: Math.max(shop.erasedIndex(), shop.replayBarrier(), log.damagedIndex()),
+    erasedIndex: Math.max(shop.erasedIndex(), log.damagedIndex()),
   }
   const index = compactionIndex(extent, limits)
   const term = index === null ? undefined : log.termAt(index)

@@ -17,7 +17,7 @@ const pruneRowsMax = 8
 
 /**
  * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index
- * (`command_results`) or cluster time (`idempotency_results`), so all voters delete the same rows.
+ * (`command_results`) or cluster time (`idempotency_results`).
  */
 export class DeduplicationTable {
   readonly #connection: Connection
@@ -38,7 +38,13 @@ export class DeduplicationTable {
   put(id: CommandId, index: LogIndex, result: unknown): void {
     const sql = 'INSERT OR REPLACE INTO command_results (id, "index", json) VALUES (?, ?, ?)'
     this.#connection.run(sql, id, index, JSON.stringify(result))
-    this.#connection.run('DELETE FROM command_results WHERE "index" <= ?', index - entriesMax)
+    if (index <= entriesMax) return
+    this.#connection.run(
+      `DELETE FROM command_results WHERE id IN
+         (SELECT id FROM command_results WHERE "index" <= ? ORDER BY "index" LIMIT ?)`,
+      index - entriesMax,
+      pruneRowsMax,
+    )
   }
 
   /**

@@ -2,43 +2,30 @@ import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
 import type { SoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { CoalescedTask, overloaded } from '../../util/timing.ts'
+import { CoalescedTask, noPrimary } from '../../util/timing.ts'
 import type { Transport } from '../network/port.ts'
 import { Raft } from '../raft/raft.ts'
 import type { RaftConfig, RaftEffects, RaftInput, RaftMessage } from '../raft/types.ts'
 import { isDiskFull, ignoreDiskFull } from '../sqlite/disk-full.ts'
-import type { AppliedEntry, StateMachine } from './commands.ts'
+import type { AppliedEntry, CommandEvaluator, CommandRequest, Evaluation, StateMachine } from './commands.ts'
 import { Compactor, type CompactorOptions } from './compactor.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
 import { KeepAlive, keepAliveMessages } from './keep-alive.ts'
 import { RaftWaiters, type LogPosition } from './pending.ts'
-import { ProposalBatcher } from './proposal-batcher.ts'
+import { ProposalBatcher, type Appended } from './proposal-batcher.ts'
 import { RaftSender, partitionAppends } from './sender.ts'
 import { hasWrites } from './store.ts'
 import { Ticker, toRaftTiming } from './ticks.ts'
 
-/**
- * The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals
- * rejected.
- */
+/** The limit of queued Raft inputs. Beyond it, messages are dropped, and Raft resends them. */
 const inboxInputsMax = 20_000
 
-/**
- * How a node waits at the failed entry `index`. A `haltReason` means that another voter has applied the
- * entry, so this node leaves its users to the others.
- */
-export type Block = {
-  readonly index: LogIndex
-  readonly haltReason: string | null
-  readonly wantsSnapshot: boolean
-  readonly mayLead: boolean
-}
-
-type RaftDriverOptions = Environment & CompactorOptions & { transport: Transport; applier: StateMachine }
+type RaftDriverOptions = Environment &
+  CompactorOptions & { transport: Transport; applier: StateMachine; evaluator: CommandEvaluator }
 
 /**
- * Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and
- * applies.
+ * Runs the Raft core against the disk, the network and the clock. Each cycle evaluates, steps, persists,
+ * sends and applies.
  */
 export class RaftDriver {
   /** Emitted for each applied batch, in log order. */
@@ -70,7 +57,6 @@ export class RaftDriver {
   #canLead = true
   /** True while this node waits for a full snapshot, because its state differs from the majority's. */
   #isRepairing: boolean
-  #lastBlock: Block | null = null
   readonly #fullDisk: DiskFullGuard
   /** The commit index reported by the last Raft step whose writes are durable. */
   #commitIndex: LogIndex
@@ -81,8 +67,8 @@ export class RaftDriver {
     this.#sender = new RaftSender(options.transport)
     this.#batcher = new ProposalBatcher({
       clock: options.clock,
-      isReplicating: () => this.#raft.role === 'primary' && this.#raft.commitIndex < this.#raft.lastIndex,
-      submit: (proposal) => this.input(proposal),
+      isReplicating: () => this.#raft.role === 'primary' && this.appliedIndex < this.#raft.lastIndex,
+      onDue: () => this.#cycleTask.schedule(),
     })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
     this.#compactor = new Compactor(options, () => this.#cycleTask.schedule())
@@ -145,6 +131,7 @@ export class RaftDriver {
     this.#stopped = true
     this.#ticks.stop()
     this.#waiters.close()
+    this.#batcher.rejectAll(noPrimary('this node is stopping'))
   }
 
   get isStopped(): boolean {
@@ -160,17 +147,7 @@ export class RaftDriver {
   }
 
   get halted(): string | null {
-    return this.#applier.halted ?? this.block?.haltReason ?? null
-  }
-
-  /** Set while this node waits at a failed entry. It ends when the entry is passed. */
-  get block(): Block | null {
-    return this.#lastBlock?.index === this.#applier.failure?.index ? this.#lastBlock : null
-  }
-
-  set block(block: Block) {
-    this.#lastBlock = block
-    this.#cycleTask.schedule()
+    return this.#applier.halted
   }
 
   get config(): RaftConfig {
@@ -218,11 +195,9 @@ export class RaftDriver {
     this.#cycleTask.schedule()
   }
 
-  /** Appends a command and resolves with its position. A later primary may still overwrite the entry. */
-  propose(data: string): Promise<LogPosition> {
-    if (this.#inbox.length + this.#batcher.size >= inboxInputsMax)
-      return Promise.reject(overloaded('too many commands are waiting'))
-    return this.#waiters.proposals.request((ref) => this.#batcher.add({ kind: 'propose', ref, data }))
+  /** Runs a command and appends its rows. A later primary may still overwrite the entry. */
+  propose(request: CommandRequest): Promise<Appended> {
+    return this.#stopped ? Promise.reject(noPrimary('this node is stopping')) : this.#batcher.add(request)
   }
 
   changeConfig(config: RaftConfig): Promise<LogPosition> {
@@ -253,6 +228,11 @@ export class RaftDriver {
     ignoreDiskFull(this.#options.logger, 'the divergence will be detected again after a restart', () =>
       this.#options.stores.shop.setDiverged(reason),
     )
+    this.halt(reason, options)
+  }
+
+  /** Stops applying the log until a restart or a full snapshot. With `repair`, it asks for the snapshot. */
+  halt(reason: string, options: { repair: boolean }): void {
     this.#applier.halt(reason)
     this.#isRepairing = options.repair
     this.#updateCanLead()
@@ -276,8 +256,7 @@ export class RaftDriver {
 
   #needsSnapshot(): boolean {
     const { shop, log } = this.#options.stores
-    const isRepairing = this.#isRepairing || this.block?.wantsSnapshot === true
-    const isStuck = this.lacksState() || isRepairing || log.damagedIndex() > this.appliedIndex
+    const isStuck = this.lacksState() || this.#isRepairing || log.damagedIndex() > this.appliedIndex
     return isStuck && shop.replicationMode() === 'log'
   }
 
@@ -293,8 +272,7 @@ export class RaftDriver {
    */
   #updateCanLead(): void {
     const isApplying = !this.lacksState() && this.#applier.halted === null
-    const isWaiting = this.block?.mayLead === false
-    const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying && !isWaiting
+    const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying
     if (can === this.#canLead) return
     this.#canLead = can
     const notifyCore = (): void => {
@@ -314,7 +292,9 @@ export class RaftDriver {
       const restart = this.#options.stores.log.pendingRestart()
       if (restart !== null) await this.#waitForDisk(restart, true)
       if (this.#stopped) return
-      const inputs = this.#fullDisk.admit(this.#inbox, this.#raft.term, (ref, error) =>
+      // The proposals come first, so that no other input changes the log or the term that they were run for.
+      const proposals = this.#evaluate()
+      const inputs = this.#fullDisk.admit([...proposals, ...this.#inbox], this.#raft.term, (ref, error) =>
         this.#waiters.proposals.reject(ref, () => error),
       )
       this.#inbox = []
@@ -323,8 +303,10 @@ export class RaftDriver {
       const hasTick = inputs.some(({ kind }) => kind === 'tick')
       if (effects !== null) await this.#perform(effects, hasTick)
       if (this.#stopped) return
-      this.#batcher.releaseIfIdle()
+      const { appliedIndex } = this
       this.#apply()
+      const mayEvaluate = this.appliedIndex > appliedIndex || this.#raft.role !== 'primary'
+      if (this.#batcher.listDue().length > 0 && mayEvaluate) this.#cycleTask.schedule()
       this.#emitIfChanged()
       this.#scheduleTick()
       if (this.#sender.hasDeferred) this.#cycleTask.schedule()
@@ -332,6 +314,40 @@ export class RaftDriver {
       this.stop()
       this.#options.fatal(error)
     }
+  }
+
+  /** Runs the commands that are due, and returns the proposals of their entries. */
+  #evaluate(): RaftInput[] {
+    const evaluations = this.#runDueCommands()
+    if (evaluations.length === 0) return []
+    this.#inbox.push(...this.#ticks.takeElapsed())
+    const proposals: RaftInput[] = []
+    for (const [at, { resolve, reject }] of this.#batcher.take(evaluations.length).entries()) {
+      const { data, result } = evaluations[at]!
+      this.#waiters.proposals
+        .request((ref) => proposals.push({ kind: 'propose', ref, data }))
+        .then((position) => resolve({ ...position, result }), reject)
+    }
+    return proposals
+  }
+
+  #runDueCommands(): Evaluation[] {
+    const { evaluator, stores } = this.#options
+    const requests = this.#batcher.listDue()
+    if (requests.length === 0) return []
+    if (this.#raft.role !== 'primary' || this.#raft.isTransferring || this.halted !== null) {
+      this.#batcher.rejectAll(this.diskFull ?? noPrimary('this node is not the primary'))
+      return []
+    }
+    try {
+      const restart = stores.shop.pendingRestart()
+      if (restart === null) return evaluator.evaluate(requests, this.#raft)
+      void restart.then(() => this.#cycleTask.schedule())
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.#batcher.rejectAll(error)
+    }
+    return []
   }
 
   /**

@@ -1,5 +1,5 @@
 /**
- * The cluster's feature level selects the commands and rules that are in effect, like Kafka's metadata
+ * The cluster's feature level selects the commands and columns that are in use, like Kafka's metadata
  * version and CockroachDB's cluster version. See docs/internals/compatibility.md.
  */
 
@@ -7,9 +7,7 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { seePage } from '../../util/pages.ts'
 
-/**
- * A command, a query or a change of a rule. `level` is the feature level of the release that introduced it.
- */
+/** Something that an older release can't read. `level` is the feature level of the release that added it. */
 export type Feature = { readonly level: number }
 
 /** Validates the version of a release, such as `1.0.0`. */
@@ -33,18 +31,11 @@ export function isInEffect({ level }: Feature, cluster: ClusterLevel | null): bo
   return level <= (cluster?.level ?? 1)
 }
 
-/** Returns whether a release has the rules of a level. It has its own, and those of the level before. */
-function hasRules(releaseLevel: number, { level }: Feature): boolean {
-  return level === releaseLevel || level === releaseLevel - 1
-}
-
 /** Returns why a release can't serve a cluster and what to do instead, or null if it can. */
 export function findLevelRefusal(releaseLevel: number, cluster: ClusterLevel | null): string | null {
-  if (cluster === null || hasRules(releaseLevel, cluster)) return null
-  const page = seePage('troubles/upgrade-failed')
-  return cluster.level > releaseLevel
-    ? `the shop follows the rules of Souk ${cluster.release}, which are newer than this release; ` +
-        `install ${cluster.release} or later. ${page}`
-    : `the shop follows the rules of Souk ${cluster.release}, which this release no longer has; ` +
-        `install the releases in between one by one, and finalize each upgrade. ${page}`
+  if (cluster === null || cluster.level <= releaseLevel) return null
+  return (
+    `the shop has data of Souk ${cluster.release}, which is newer than this release; ` +
+    `install ${cluster.release} or later. ${seePage('troubles/upgrade-failed')}`
+  )
 }

@@ -1,5 +1,11 @@
 import { z } from 'zod'
-import { errorCodes, type ErrorCode, type ErrorData, staleRevisionMessage } from '../../util/errors.ts'
+import {
+  errorCodes,
+  isSoukError,
+  type ErrorCode,
+  type ErrorData,
+  staleRevisionMessage,
+} from '../../util/errors.ts'
 import { messageSchema, text } from '../../util/id-schemas.ts'
 import type { Message } from '../../util/message.ts'
 
@@ -17,26 +23,27 @@ export const commandResultSchema = z.discriminatedUnion('ok', [
 export type CommandResult = z.infer<typeof commandResultSchema>
 
 /**
- * A report from a command to listeners on the node that applied it. Unlike the result, it is neither stored
- * nor sent.
+ * A report from a command to the listeners on every node that applies its entry. It travels in the log, so
+ * `data` is a small JSON value that refers to rows, and holds no personal data.
  */
-export type Effect = { readonly type: unknown; readonly data: unknown }
+export type Effect = { readonly type: string; readonly data?: unknown }
+
+type EffectType<Data> = ((data: Data) => Effect) & { readonly type: string }
 
 /**
- * Defines a type of effect: a local notification from an applied command. The returned function creates one
- * to pass to `succeeded`, and also identifies the type in `collectEffects`.
+ * Defines a type of effect. The returned function creates one to pass to `succeeded`, and also identifies the
+ * type in `collectEffects`. Another release reads the name and the data, so they only gain optional fields.
  */
-export function effect<Data = void>(): (data: Data) => Effect {
-  const type = (data: Data): Effect => ({ type, data })
-  return type
+export function effect<Data = void>(type: string): EffectType<Data> {
+  return Object.assign((data: Data): Effect => ({ type, data }), { type })
 }
 
 /** Returns the data of all effects of one type in a batch of applied entries, in log order. */
 export function collectEffects<Data>(
-  batch: readonly { readonly outcome: ApplyOutcome | null }[],
-  type: (data: Data) => Effect,
+  batch: readonly { readonly effect?: Effect | undefined }[],
+  { type }: EffectType<Data>,
 ): Data[] {
-  return batch.flatMap(({ outcome }) => (outcome?.effect?.type === type ? [outcome.effect.data as Data] : []))
+  return batch.flatMap((entry) => (entry.effect?.type === type ? [entry.effect.data as Data] : []))
 }
 
 /** The result of applying a command, with its effect. */
@@ -60,12 +67,16 @@ export function staleRevision(revision: number): ApplyOutcome<never> {
   return failed('precondition-failed', staleRevisionMessage, { revision })
 }
 
-/**
- * Returns the outcome of a command that threw. The message is fixed, because exception texts vary between
- * runtimes.
- */
-export function notApplicable(): ApplyOutcome {
-  return failed('conflict', 'the change can’t be made: it contradicts what is stored')
+/** Returns the outcome of a command that threw. Only the primary's log has the error, which may quote data. */
+export function ruleFailed(): ApplyOutcome<never> {
+  return failed('internal', 'the change has failed because of an error in Souk; nothing was changed', {
+    isUnchanged: true,
+  })
+}
+
+/** Returns whether a proposal has ended with `ruleFailed`. */
+export function isRuleFailure(error: unknown): boolean {
+  return isSoukError(error) && error.code === 'internal' && error.data['isUnchanged'] === true
 }
 
 /**

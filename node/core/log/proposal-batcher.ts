@@ -1,51 +1,83 @@
 import type { CancelTimer, Clock } from '../../util/clock.ts'
-import type { RaftInput } from '../raft/types.ts'
+import type { SoukError } from '../../util/errors.ts'
+import { overloaded } from '../../util/timing.ts'
+import type { CommandRequest } from './commands.ts'
+import type { CommandResult } from './outcome.ts'
+import type { LogPosition } from './pending.ts'
 
 /**
  * The longest that a proposal is held back. Where a commit takes longer, as between distant zones, batches
  * overlap.
  */
 export const holdMaxMs = 20
+const heldMax = 20_000
+const heldSizeBytesMax = 32 * 1024 * 1024
+
+/** The entry of a command, and the result that the command has if that entry commits. */
+export type Appended = LogPosition & { readonly result: CommandResult }
+
+type Held = CommandRequest & PromiseWithResolvers<Appended>
 
 type BatcherOptions = {
   readonly clock: Clock
-  /** Returns whether this node is primary and has entries that are not committed yet. */
+  /** Returns whether this node is primary and has entries that are not applied yet. */
   readonly isReplicating: () => boolean
-  readonly submit: (proposal: RaftInput) => void
+  /** Called when proposals have become due. */
+  readonly onDue: () => void
 }
 
 /**
- * Holds proposals back while earlier entries are being replicated, and then submits them together (Nagle's
+ * Holds proposals back while earlier entries are being replicated, so that they run together (Nagle's
  * algorithm). A batch shares its messages, fsyncs and transactions. A proposal to an idle log is not delayed.
  */
 export class ProposalBatcher {
   readonly #options: BatcherOptions
-  readonly #held: RaftInput[] = []
-  #cancel: CancelTimer = () => undefined
+  readonly #held: Held[] = []
+  #sizeBytes = 0
+  #isOverdue = false
+  #cancel: CancelTimer | null = null
 
   constructor(options: BatcherOptions) {
     this.#options = options
   }
 
-  /** The number of proposals that are held back. */
-  get size(): number {
-    return this.#held.length
+  /** Queues a request. Whoever takes it settles the promise. It rejects with `overloaded` if too many wait. */
+  add(request: CommandRequest): Promise<Appended> {
+    if (this.#held.length >= heldMax || this.#sizeBytes >= heldSizeBytesMax)
+      return Promise.reject(overloaded('too many commands are waiting'))
+    const held = { ...request, ...Promise.withResolvers<Appended>() }
+    this.#held.push(held)
+    this.#sizeBytes += request.sizeBytes
+    if (this.#options.isReplicating()) this.#limitHold()
+    else this.#options.onDue()
+    return held.promise
   }
 
-  add(proposal: RaftInput): void {
-    const { clock, isReplicating, submit } = this.#options
-    if (this.size === 0 && !isReplicating()) return submit(proposal)
-    if (this.size === 0) this.#cancel = clock.timer(holdMaxMs, () => this.#release())
-    this.#held.push(proposal)
+  /** Returns the requests that should run now, oldest first. */
+  listDue(): readonly CommandRequest[] {
+    if (this.#held.length === 0 || this.#isOverdue || !this.#options.isReplicating()) return this.#held
+    this.#limitHold()
+    return []
   }
 
-  /** Submits the held proposals if the earlier entries have committed, or this node is no longer primary. */
-  releaseIfIdle(): void {
-    if (this.size > 0 && !this.#options.isReplicating()) this.#release()
+  /** Removes the oldest requests, and returns them. */
+  take(count: number): Held[] {
+    const taken = this.#held.splice(0, count)
+    for (const { sizeBytes } of taken) this.#sizeBytes -= sizeBytes
+    this.#cancel?.()
+    this.#cancel = null
+    this.#isOverdue = false
+    return taken
   }
 
-  #release(): void {
-    this.#cancel()
-    for (const proposal of this.#held.splice(0)) this.#options.submit(proposal)
+  rejectAll(error: SoukError): void {
+    for (const { reject } of this.take(Infinity)) reject(error)
+  }
+
+  #limitHold(): void {
+    this.#cancel ??= this.#options.clock.timer(holdMaxMs, () => {
+      this.#isOverdue = true
+      this.#options.onDue()
+    })
   }
 }

@@ -1,4 +1,3 @@
-import { hourMs } from '../../util/durations.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
@@ -14,19 +13,8 @@ export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
 
-/** An entry that failed and has no effect. */
-type SkippedEntry = {
-  readonly index: LogIndex
-  readonly kind: string
-  /** The calendar's time then. */
-  readonly atMs: number
-  /**
-   * Whether an entry of its kind was skipped in the hour before, as when a job keeps retrying its command.
-   */
-  readonly isRepeat: boolean
-}
-/** A voter that fails at an older entry than these needs a snapshot. */
-const skippedEntriesMax = 20
+/** A command whose rule has thrown, and the calendar's time then. */
+type FailedCommand = { readonly kind: string; readonly atMs: number }
 
 /** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
 export class LogRows {
@@ -46,7 +34,7 @@ export class LogRows {
 
   /** Runs `work` atomically. An exception rolls back only the writes of `work`. */
   transaction<T>(work: (rows: this) => T, durability?: Durability): T {
-    return this.meta.transaction(() => work(this), durability)
+    return this.connection.transaction(() => work(this), durability)
   }
 
   /** Like `flushed`, but blocks. */
@@ -100,9 +88,7 @@ export class LogRows {
     return this.meta.get<ClusterLevel | null>('cluster_level', null)
   }
 
-  /**
-   * Returns whether a command or a change of a rule is in effect. All voters switch at the same log entry.
-   */
+  /** Returns whether every member can read what a feature writes, and none can go back. */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.clusterLevel())
   }
@@ -111,25 +97,21 @@ export class LogRows {
     this.meta.set('cluster_level', level)
   }
 
-  /** Returns the latest skipped entries, oldest first. */
-  skippedEntries(): readonly SkippedEntry[] {
-    return this.meta.get<readonly SkippedEntry[]>('skipped_entries', [])
+  /** Returns the last command whose rule has thrown, or null. */
+  failedCommand(): FailedCommand | null {
+    return this.meta.get<FailedCommand | null>('failed_command', null)
   }
 
-  addSkippedEntry(index: LogIndex, kind: string): void {
-    const [earlier, atMs] = [this.skippedEntries(), this.calendarMs()]
-    const isRepeat = earlier.some((entry) => entry.kind === kind && atMs - entry.atMs < hourMs)
-    this.meta.set('skipped_entries', [...earlier, { index, kind, atMs, isRepeat }].slice(-skippedEntriesMax))
+  setFailedCommand(kind: string): void {
+    this.meta.set('failed_command', { kind, atMs: this.calendarMs() })
   }
 
   /**
-   * Returns the index through which a later release may not be able to replay the log: the last rise of the
-   * feature level, or the last skipped entry. The log is compacted through it, and a full backup follows.
-   * Repeated skips don't count, because their backups would displace the older ones.
+   * Returns the index of the last entry that 1.0.0-rc.2 has applied to these rows, or 0. No later release can
+   * apply the entries through it, so they are compacted, and a full backup follows.
    */
   replayBarrier(): LogIndex {
-    const skipped = this.skippedEntries().findLast(({ isRepeat }) => !isRepeat)
-    return Math.max(this.clusterLevel()?.index ?? 0, skipped?.index ?? 0)
+    return this.meta.get('replay_barrier', 0)
   }
 
   clearApplied(): void {

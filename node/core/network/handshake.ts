@@ -16,7 +16,7 @@ import { describeMove } from '../sqlite/format.ts'
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also
  * supports the previous release's newest.
  */
-export const peerProtocol = { oldest: 16, newest: 16 } as const
+export const peerProtocol = { oldest: 17, newest: 17 } as const
 /** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
 const firstCandidateProtocol = 14
 /** The most clusters that a fencing record names. */

@@ -13,7 +13,8 @@ export class CachedMax {
   constructor(connection: Connection, sql: string) {
     this.#connection = connection
     this.#sql = sql
-    connection.onReset(() => this.invalidate())
+    for (const [, table] of sql.matchAll(/\b(?:FROM|JOIN)\s+(\w+)/g))
+      connection.onReset(table!, () => this.invalidate())
   }
 
   /** Returns the maximum, or 0 if there are no rows. */

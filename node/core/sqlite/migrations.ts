@@ -4,10 +4,19 @@ import type Database from 'better-sqlite3'
 import type { Connection } from './connection.ts'
 
 /**
- * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still
- * use the file. A module's first migration creates its tables, and always counts as additive.
+ * The SQL of a migration. An `additive` one only adds tables, optional columns or indexes, so older releases
+ * can still use the file. Commands may write what it adds to `shop.db` once the cluster has its feature
+ * `level`, which is 1 by default. A module's first migration always counts as additive.
  */
-export type Migration = string | { readonly additive: string }
+export type Migration = string | { readonly additive: string; readonly level?: number }
+
+/** The columns of a table, beginning with its primary key. `level` is the feature level that added one. */
+export type TableSchema = {
+  readonly key: readonly string[]
+  readonly columns: readonly { readonly name: string; readonly level: number; readonly defaultSql: string }[]
+}
+/** The tables of a database, by name. */
+export type TableSchemas = { readonly [table: string]: TableSchema }
 
 /**
  * The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`.

@@ -1,17 +1,11 @@
-/**
- * The replicated state machine. Every voter applies the same commands in log order and must get the same
- * results.
- */
+/** Runs one command: its deduplication, its rule and the observers. */
 
-import { assert } from '../../util/errors.ts'
 import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'
-import { commandVersion, type Command } from '../log/commands.ts'
-import { notApplicable, failed, type ApplyOutcome } from '../log/outcome.ts'
+import type { Command } from '../log/commands.ts'
+import { failed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
-import type { LogEntry } from '../raft/types.ts'
 import type { CommandTable } from './commands.ts'
-import { inspectEntry, isStorageFailure } from './entries.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
 function advanceClusterTime(tables: LogRows, stampMs: number): void {
@@ -21,16 +15,15 @@ function advanceClusterTime(tables: LogRows, stampMs: number): void {
 }
 
 /**
- * Applies one committed command inside the caller's transaction. A duplicate command id returns the stored
- * result and changes nothing. If this throws, the caller must roll the command back.
+ * Runs a command for the log entry `index`, inside the caller's transaction. A duplicate command id returns
+ * the stored result and changes nothing. If this throws, the caller must roll the command back.
  */
-export function applyEntry(
+export function runCommand(
   commands: CommandTable,
   tables: LogRows,
   command: Command,
   index: LogIndex,
 ): ApplyOutcome {
-  assert(command.v === commandVersion, 'a command of another format version must not be applied')
   advanceClusterTime(tables, command.clusterTimeMs)
   if (command.calendar !== undefined) tables.setCalendar(command.calendar)
   const first = commands.findStoredResult(tables, command)
@@ -56,29 +49,17 @@ export function applyEntry(
   return outcome
 }
 
-/** Passes an entry without applying it, inside the caller's transaction. Its proposer gets `conflict`. */
-export function skipEntry(commands: CommandTable, tables: LogRows, { index, data }: LogEntry): ApplyOutcome {
-  const { kind, envelope } = inspectEntry(commands, data)
-  const outcome = notApplicable()
-  if (envelope !== null) {
-    advanceClusterTime(tables, envelope.clusterTimeMs)
-    if (tables.results.get(envelope.id) === null) tables.results.put(envelope.id, index, outcome.result)
-  }
-  tables.addSkippedEntry(index, kind)
-  return outcome
-}
-
 /** Returns the outcome that the command would have now, by applying it and rolling back. */
 export function dryRun(commands: CommandTable, tables: LogRows, command: Command): ApplyOutcome {
   const rollBack = new Error('a dry run is rolled back')
-  let outcome = notApplicable()
+  let outcome!: ApplyOutcome
   try {
     tables.transaction(() => {
-      outcome = applyEntry(commands, tables, command, tables.applied().index + 1)
+      outcome = runCommand(commands, tables, command, tables.applied().index + 1)
       throw rollBack
     })
   } catch (error) {
-    if (isStorageFailure(error)) throw error
+    if (error !== rollBack) throw error
   }
   return outcome
 }

@@ -1,8 +1,6 @@
-import type { z } from 'zod'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import {
-  envelopeSchema,
   unsupported,
   type AnyCommand,
   type Command,
@@ -12,10 +10,10 @@ import {
 } from '../log/commands.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
+import { isStorageFailure } from '../sqlite/connection.ts'
 
-function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string {
-  const path = [prefix, ...(issue?.path ?? [])].filter((part) => part !== '').join('.')
-  return `not a valid command: ${path}: ${issue?.message}`
+function invalidCommand(path: readonly PropertyKey[], reason: string): SoukError {
+  return new SoukError('invalid-request', `not a valid command: ${['body', ...path].join('.')}: ${reason}`)
 }
 
 /** All commands of an application, by kind. */
@@ -40,23 +38,24 @@ export class CommandTable {
     this.observers = observers as Observer<LogRows>[]
   }
 
-  /** Returns the definition of a command that `parse` has accepted. */
+  /** Returns the definition of a command that `parseBody` has accepted. */
   get({ kind }: CommandBody): AnyCommand<LogRows> {
     const definition = this.byKind.get(kind)
     assert(definition !== undefined, 'a parsed command has a known kind')
     return definition
   }
 
-  /** Validates a command's envelope and body. Returns the command, or the reason why it is invalid. */
-  parse(raw: unknown): { readonly command: Command } | { readonly reason: string } {
-    const envelope = compiled(envelopeSchema).safeParse(raw)
-    if (!envelope.success) return { reason: describeIssue(envelope.error, '') }
-    const { body } = raw as { body?: CommandBody }
-    const definition = this.byKind.get(body?.kind ?? '')
-    if (definition === undefined) return { reason: 'not a valid command: body.kind: unknown' }
+  /**
+   * Validates the body of a command, and returns it without unknown fields.
+   * @throws `invalid-request`
+   */
+  parseBody(body: unknown): CommandBody {
+    const definition = this.byKind.get((body as CommandBody | null)?.kind ?? '')
+    if (definition === undefined) throw invalidCommand(['kind'], 'unknown')
     const parsed = compiled(definition.body).safeParse(body)
-    if (!parsed.success) return { reason: describeIssue(parsed.error, 'body') }
-    return { command: { ...envelope.data, body: { kind: definition.kind, ...parsed.data } } }
+    if (parsed.success) return { kind: definition.kind, ...parsed.data }
+    const { path, message } = parsed.error.issues[0]!
+    throw invalidCommand(path, message)
   }
 
   /** Returns the result of the command's first execution, or null if it is new or its result has expired. */
@@ -73,12 +72,17 @@ export class CommandTable {
   /** Returns the checks that run before a command is proposed: schema, feature level and deduplication. */
   checks(rows: LogRows): CommandChecks {
     return {
-      refusal: (command) => {
-        const parsed = this.parse(command)
-        if ('reason' in parsed) return new SoukError('invalid-request', parsed.reason)
-        return rows.supports(this.get(command.body)) ? null : unsupported(command.body)
+      parse: (body) => this.parseBody(body),
+      refusal: (body) => (rows.supports(this.get(body)) ? null : unsupported(body)),
+      storedResult: (command) => {
+        try {
+          return this.findStoredResult(rows, command)
+        } catch (error) {
+          if (isStorageFailure(error)) throw error
+          // The command begins with the same lookup, and its failure is reported there.
+          return null
+        }
       },
-      storedResult: (command) => this.findStoredResult(rows, command),
     }
   }
 }

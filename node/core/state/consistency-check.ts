@@ -8,6 +8,7 @@ import type { RaftDriver } from '../log/driver.ts'
 import { collectEffects } from '../log/outcome.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import { agreedByMajority } from '../raft/quorum.ts'
+import type { Applier } from './applier.ts'
 import { stateDigestRpc, type StateDigest } from './messages.ts'
 import type { ShopDatabase } from './shop.ts'
 import { checkState, digestMismatch } from './state-digest.ts'
@@ -27,13 +28,14 @@ type ConsistencyCheckerOptions = Environment & {
   log: Pick<LogClient, 'submit'>
   clusterTime: ClusterTime
   raftDriver: RaftDriver
+  applier: Pick<Applier, 'failed'>
   /** Called if a divergence can't be recorded. */
   fatal: (error: unknown) => void
 }
 
 /**
- * Detects voters whose state digest differs from the majority's (`state.check`) and repairs them with a
- * snapshot.
+ * Detects voters whose state digest differs from the majority's (`state.check`), or that can't store an
+ * entry, and repairs them with a snapshot.
  */
 export class ConsistencyChecker {
   readonly #options: ConsistencyCheckerOptions
@@ -45,6 +47,8 @@ export class ConsistencyChecker {
     options.raftDriver.applied.on((batch) => {
       for (const digest of collectEffects(batch, digestMismatch)) this.#compareDigests(digest)
     })
+    // The halt is not stored, because another release may be able to store the entry.
+    options.applier.failed.on((reason) => options.raftDriver.halt(reason, this.#planRepair(reason)))
     options.rpc.handle(stateDigestRpc, async (_from, { claim }) => this.#handleDigestRequest(claim))
   }
 
@@ -114,18 +118,22 @@ export class ConsistencyChecker {
   }
 
   #onDiverged(index: number): void {
-    const { logger, metrics, clock, raftDriver } = this.#options
-    if (raftDriver.halted !== null) return
+    const { raftDriver } = this.#options
+    const reason = `the state at log index ${index} differs from the majority's`
+    if (raftDriver.halted === null) raftDriver.haltDiverged(reason, this.#planRepair(reason))
+  }
+
+  #planRepair(reason: string): { repair: boolean } {
+    const { logger, metrics, clock } = this.#options
     const nowMs = clock.monotonicMs()
     const repair = nowMs - this.#repairedAtMs >= repairCooldownMs
     this.#repairedAtMs = nowMs
     metrics.add('state_divergences_total')
-    const reason = `the state at log index ${index} differs from the majority's`
     const next = repair
       ? 'a snapshot replaces it'
       : 'it diverged again after a repair; restart the node to retry'
-    logger.error({ index, repair }, `${reason}; nothing more is applied; ${next}`)
-    raftDriver.haltDiverged(reason, { repair })
+    logger.error({ repair }, `${reason}; nothing more is applied; ${next}`)
+    return { repair }
   }
 
   #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {

@@ -25,7 +25,7 @@ export const coreStorage: StorageDefinition = {
     members_version: { scope: 'every-node', backup: false },
     placements: { scope: 'every-node', backup: false },
     cluster_level: 'every-node',
-    skipped_entries: { scope: 'voters', backup: false },
+    failed_command: { scope: 'voters', backup: false },
     timelines: 'every-node',
     former_members: 'every-node',
     // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the
@@ -33,6 +33,7 @@ export const coreStorage: StorageDefinition = {
     cluster_time_ms: { scope: 'every-node', scrub: false },
     calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
+    replay_barrier: { scope: 'voters', backup: false, scrub: false },
     last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },
     state_digests: { scope: 'voters', backup: false, scrub: false },
@@ -40,7 +41,7 @@ export const coreStorage: StorageDefinition = {
   },
   local: {
     tables: ['home_assignments', 'counts', 'erased_users'],
-    meta: ['cluster_id', 'apply_attempt', 'unapplied_entry'],
+    meta: ['cluster_id', 'crashes'],
   },
   migrations: {
     shop: [
@@ -57,6 +58,8 @@ export const coreStorage: StorageDefinition = {
         number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL,
         json TEXT NOT NULL
       );`,
+      `DELETE FROM meta WHERE key = 'skipped_entries';
+      INSERT INTO meta SELECT 'replay_barrier', value ->> 'index' FROM meta WHERE key = 'applied';`,
     ],
     local: [
       `${createMeta}

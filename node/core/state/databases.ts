@@ -135,7 +135,7 @@ export function createStores<Modules extends readonly Module[]>(
   const stores = {
     log: new LogStore(log, incarnation),
     shop: new ShopDatabase(application, shop, storage.directory),
-    local: new LocalDatabase(application, local),
+    local: new LocalDatabase(application, local, storage.directory),
   } as StoresOf<Modules>
   return {
     ...stores,

@@ -1,9 +1,10 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
 
 import { assert } from '../../util/errors.ts'
-import type { Migration } from '../sqlite/migrations.ts'
+import type { Migration, TableSchemas } from '../sqlite/migrations.ts'
 import { openMemory, type Schema } from '../sqlite/open.ts'
 import { coreStorage } from './core-schema.ts'
+import { readTableSchemas } from './table-schemas.ts'
 
 /**
  * Which nodes store the rows: all nodes, or only the voters. Rows of scope `every-node` are copied to
@@ -65,6 +66,8 @@ export type StorageDefinition = {
 export type Layout = {
   readonly schemas: PerDatabase<Schema>
   readonly tables: Declarations
+  /** The columns of the tables that log entries can write, which include `meta`. */
+  readonly columns: TableSchemas
   readonly meta: Declarations
   readonly localMeta: readonly string[]
   /** Module name → URL of the file that exports the module's `RunningDigestSpec`. */
@@ -142,6 +145,7 @@ export function createLayout(modules: readonly Owner[]): Layout {
   return {
     schemas,
     tables,
+    columns: readTableSchemas(schemas.shop),
     meta: normalize(merge(owners, 'meta key', (owner) => owner.meta)),
     localMeta: Object.keys(merge(owners, 'local meta key', ({ local }) => toSet(local?.meta))),
     runningDigests: merge(

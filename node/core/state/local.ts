@@ -1,27 +1,24 @@
-import type { ClusterId, LogIndex, UserId } from '../../util/ids.ts'
+import type { ClusterId, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
+import { RunningNote } from './crash-guard.ts'
 import { addRows } from './rows.ts'
 
-/** Says that the process was about to apply the log from entry `index` on, either in a batch or alone. */
-export type ApplyAttempt = { readonly index: LogIndex; readonly isAlone: boolean }
-
-/**
- * Says that entry `index` failed in the node's run number `starts`, and that no run until then had applied
- * it.
- */
-type UnappliedEntry = { readonly index: LogIndex; readonly starts: number }
+/** A request during which a process of this node ended, and the wall-clock time of the next start. */
+type Crash = { readonly fingerprint: number; readonly atMs: number }
 
 /** `local.db`: the node's data that is not derived from the log. */
 export class LocalDatabase {
   readonly #connection: Connection
   readonly #meta: Meta
   readonly assignments: AssignmentTable
+  readonly running: RunningNote
   readonly #modules: Application['modules']
 
-  constructor({ modules, layout }: Application, connection: Connection) {
+  constructor({ modules, layout }: Application, connection: Connection, directory: string | null = null) {
+    this.running = new RunningNote(directory)
     this.#connection = connection
     this.#meta = new Meta(connection, layout.localMeta)
     this.#modules = modules
@@ -52,27 +49,13 @@ export class LocalDatabase {
     this.#meta.setClusterId(clusterId)
   }
 
-  /** Returns the attempt during which the previous process ended, or null. */
-  applyAttempt(): ApplyAttempt | null {
-    return this.#meta.get<ApplyAttempt | null>('apply_attempt', null)
+  /** Returns the latest crashes, oldest first. */
+  crashes(): readonly Crash[] {
+    return this.#meta.get<readonly Crash[]>('crashes', [])
   }
 
-  /** Records an attempt, or its end. It needs no fsync, because it has to outlast only the process. */
-  setApplyAttempt(attempt: ApplyAttempt | null): void {
-    this.transaction(() => this.#meta.set('apply_attempt', attempt), { isFlushed: false })
-  }
-
-  /** Returns the last entry that failed without ever having been applied, or null. */
-  unappliedEntry(): UnappliedEntry | null {
-    return this.#meta.get<UnappliedEntry | null>('unapplied_entry', null)
-  }
-
-  /**
-   * Records such an entry. It needs no fsync, because without the record the entry only waits for an
-   * operator.
-   */
-  setUnappliedEntry(entry: UnappliedEntry): void {
-    this.transaction(() => this.#meta.set('unapplied_entry', entry), { isFlushed: false })
+  setCrashes(crashes: readonly Crash[]): void {
+    this.#meta.set('crashes', crashes)
   }
 
   /**
@@ -113,6 +96,7 @@ export class LocalDatabase {
   }
 
   close(): void {
+    this.running.close()
     this.#connection.close()
   }
 }

@@ -18,32 +18,6 @@ export const stateDigestRpc = rpc('state-digest', {
   response: z.object({ digest: digestSchema.nullable() }),
 })
 
-/**
- * What a voter has done with a log entry. `crashed`: applying it ended the process. `failed-replay`: it
- * fails, but the voter may have applied it before a restart. `behind`: the voter has yet to reach it.
- * `unknown`: the voter has halted before it, or does not respond.
- */
-const entryStateSchema = z.enum([
-  'applied',
-  'skipped',
-  'failed',
-  'failed-replay',
-  'crashed',
-  'behind',
-  'unknown',
-])
-/** What a voter has done with a log entry. */
-export type EntryState = z.infer<typeof entryStateSchema>
-
-/**
- * Returns what the receiver has done with a log entry. With `shouldSkip`, it skips the entry if that has
- * failed.
- */
-export const entryStateRpc = rpc('entry-state', {
-  request: z.object({ index, shouldSkip: z.boolean() }),
-  response: z.object({ state: entryStateSchema }),
-})
-
 /** Returns a voter's digest of the row range that starts after the primary key `after`. */
 export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
@@ -120,7 +94,6 @@ export const snapshotInstallRpc = rpc('snapshot-install', {
 /** The RPCs of this module. */
 export const stateRpcs = [
   stateDigestRpc,
-  entryStateRpc,
   scrubRangeRpc,
   scrubVerifyRpc,
   snapshotOpenRpc,

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Semaphore } from '../../util/concurrency.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
+import { Changesets } from '../sqlite/changesets.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { createInlineExecutor, type StepExecutor } from './reports/report.ts'
 import { ReportThread } from './reports/thread.ts'
@@ -22,6 +23,7 @@ const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 /** `shop.db` with the tables of all modules, and the creation and installation of snapshots. */
 export class ShopDatabase extends CoreRows {
   readonly application: Application
+  readonly changesets: Changesets
   readonly ranges: RowRanges
   /** Call its `step` within `exclusively`. */
   readonly reportSteps: StepExecutor
@@ -35,6 +37,8 @@ export class ShopDatabase extends CoreRows {
     super(connection, application.layout)
     this.application = application
     this.#directory = directory
+    const triggers = application.modules.flatMap((module) => module.triggers ?? [])
+    this.changesets = new Changesets(connection, this.layout.columns, triggers)
     this.ranges = new RowRanges(connection, this.layout)
     this.reportSteps = directory === null ? createInlineExecutor(connection) : new ReportThread(connection)
     const database = { connection, meta: this.meta }

@@ -8,7 +8,8 @@ import { z } from 'zod'
 import type { Digest } from '../../util/ids.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import { command } from '../log/commands.ts'
-import { succeeded, effect } from '../log/outcome.ts'
+import type { EntryData } from '../log/entry.ts'
+import { collectEffects, succeeded, effect, type Effect } from '../log/outcome.ts'
 import { stateDigestSchema, type StateDigest } from './messages.ts'
 import type { ShopDatabase } from './shop.ts'
 
@@ -16,7 +17,9 @@ import type { ShopDatabase } from './shop.ts'
  * Reports this voter's state digest if it differs from the one that the proposer put in a `state.check`
  * command.
  */
-export const digestMismatch = effect<StateDigest>()
+export const digestMismatch = effect<StateDigest>('state.mismatch')
+/** Asks every voter for its digest. `claim` is the primary's digest from an earlier check. */
+const checkRequested = effect<{ claim: StateDigest | null }>('state.check')
 
 /**
  * How many recent state digests a voter keeps, because other voters may ask for its digest at an earlier
@@ -46,7 +49,6 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
     members.all().map(toMemberTuple),
     members.removed(),
     rows.clusterLevel()?.level,
-    rows.skippedEntries().map(({ index }) => index),
   ]
   // Sorted by name, so that a release may reorder its modules. JSON omits the parts that are undefined.
   const modules = rows.application.modules.toSorted((one, other) => (one.name < other.name ? -1 : 1))
@@ -54,19 +56,23 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
   return hash('sha256', JSON.stringify([core, parts]), 'hex') as Digest
 }
 
-/**
- * Makes every voter record its state digest. A mismatch with the proposer's digest is reported as a side
- * effect, because a command's result must be the same on all voters.
- */
+/** Makes every voter record its state digest. */
 export const checkState = command('state.check', {
   level: 1,
-  /** `claim` is the proposer's digest from an earlier check. */
   body: z.object({ claim: stateDigestSchema.nullable() }),
-  apply(tables: ShopDatabase, { claim }, { index }) {
-    const recent = tables.stateDigests()
-    const own = recent.find((earlier) => earlier.index === claim?.index)
-    tables.setStateDigests([...recent, { index, digest: computeStateDigest(tables) }].slice(-digestsRetained))
-    const isMismatch = own !== undefined && own.digest !== claim?.digest
-    return succeeded(null, isMismatch ? digestMismatch(own) : undefined)
-  },
+  apply: (_tables: ShopDatabase, { claim }) => succeeded(null, checkRequested({ claim })),
 })
+
+/**
+ * Records this node's digest if the entry that it has just stored is a `state.check`. Each node computes its
+ * own, so it stays out of the log. Returns a `digestMismatch` if the primary's earlier digest differs.
+ */
+export function recordStateDigest(tables: ShopDatabase, entry: EntryData): Effect | undefined {
+  const [check] = collectEffects([entry], checkRequested)
+  if (check === undefined) return undefined
+  const recent = tables.stateDigests()
+  const newest = { index: entry.index, digest: computeStateDigest(tables) }
+  tables.setStateDigests([...recent, newest].slice(-digestsRetained))
+  const own = recent.find(({ index }) => index === check.claim?.index)
+  return own !== undefined && own.digest !== check.claim?.digest ? digestMismatch(own) : undefined
+}

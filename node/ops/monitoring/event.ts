@@ -17,7 +17,6 @@ export const clusterEventSchema = z.object({
 export type ClusterEvent = z.infer<typeof clusterEventSchema>
 
 const count = z.int().min(0)
-const entrySchema = z.object({ index: count, kind: text().max(60) })
 
 /** What a member reports about itself in its heartbeat. */
 export const selfReportSchema = z.object({
@@ -32,10 +31,8 @@ export const selfReportSchema = z.object({
   failedBackups: count,
   /** The last term in which the member transferred the primary role, or 0. */
   transferredTerm: count,
-  /** The log entry that the member can't apply. */
-  failedEntry: entrySchema.optional(),
-  /** The last log entry that the member has skipped, for a day. */
-  skippedEntry: entrySchema.optional(),
+  /** The kind of the last command whose rule has thrown, for a day. */
+  failedCommand: text().max(60).optional(),
 })
 /** What a member reports about itself in its heartbeat. */
 export type SelfReport = z.infer<typeof selfReportSchema>

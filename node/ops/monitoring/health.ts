@@ -12,7 +12,7 @@ import { issuePages } from './issue-pages.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
-const blockingKinds = ['not-a-member', 'no-majority', 'failed-entry', 'faulty-voter', 'electing'] as const
+const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
 /** Per-member issues that don't block orders, most severe first. */
 const memberIssueKinds = [
   'storage-failed',
@@ -34,7 +34,7 @@ export type HealthIssue = {
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
     | 'backup-abandoned'
-    | 'skipped-entry'
+    | 'failed-command'
     | 'wrong-clock'
     | 'backup-behind'
     | 'backup-overdue'
@@ -81,7 +81,7 @@ export type Health = {
 export type Voter = { readonly node: string | null; readonly alive: boolean }
 
 /** What the health check knows about one member. */
-export type MemberState = Pick<SelfReport, 'failedEntry' | 'skippedEntry'> & {
+export type MemberState = Pick<SelfReport, 'failedCommand'> & {
   readonly node: string
   /** Why the member is down. Null if it is alive, or if this node has not been up long enough to tell. */
   readonly absence: Absence | null
@@ -152,7 +152,6 @@ export function computeHealth(input: HealthInput): Health {
   const troubles = [
     blocking,
     findSplitBrain(input),
-    blocking?.kind === 'failed-entry' ? null : findFailedEntry(input),
     findClockJump(input),
     ...groupMemberIssues(input, input.primary !== null),
     ...describeCutLinks(input),
@@ -165,7 +164,7 @@ export function computeHealth(input: HealthInput): Health {
     findCertificateIssue(input),
     findAliasIssue(input),
     ...(input.added ?? []),
-    findSkippedEntry(input),
+    findFailedCommand(input),
     findBackupRepair(input),
   ]
     .filter((trouble) => trouble !== null)
@@ -204,8 +203,6 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
   const count = `${aliveCount} of ${electorate.length} voters ${aliveCount === 1 ? 'is' : 'are'} alive`
   const start = dead.length === 0 ? '' : `. Start ${formatChoice(dead, missing)}`
   if (missing > 0) return blockingIssue('no-majority', dead, `${count}${start}`, recoveryRemedy)
-  const failed = findFailedEntry(input)
-  if (failed !== null) return failed
   const isNeeded = missing === 0 && voters.some(({ node }) => node === self)
   if (fault !== null && isNeeded)
     return blockingIssue('faulty-voter', [self], `${fault} at ${self}`, `The log of ${self} says more.`)
@@ -326,29 +323,14 @@ function groupMemberIssues(input: MemberIssueInput, hasPrimary: boolean): Health
   })
 }
 
-function findFailedEntry({ members, primary }: HealthInput): HealthIssue | null {
-  const live = members.filter(({ absence }) => absence === null)
-  const entry = live.find(({ failedEntry }) => failedEntry !== undefined)?.failedEntry
-  if (entry === undefined) return null
-  const nodes = live.filter(({ failedEntry }) => failedEntry?.index === entry.index).map(({ node }) => node)
-  const what = `entry ${entry.index} (${entry.kind}) fails on ${formatList(nodes, 'and')}`
-  if (primary === null) {
-    const remedy = `Start any voter that is down, or give up this one change: souk skip-entry ${entry.index}`
-    return blockingIssue('failed-entry', nodes, `log ${what}`, `${remedy}.`)
-  }
-  const remedy = 'If it began with an upgrade, go back to the previous release.'
-  return { kind: 'failed-entry', nodes, sentence: `Log ${what}.`, remedy }
-}
-
-function findSkippedEntry({ members }: HealthInput): HealthIssue | null {
-  const entries = members.flatMap(({ absence, skippedEntry }) => (absence === null && skippedEntry) || [])
-  const [entry] = entries.toSorted((one, other) => other.index - one.index)
-  if (entry === undefined) return null
+function findFailedCommand({ members }: HealthInput): HealthIssue | null {
+  const [kind] = members.flatMap(({ absence, failedCommand }) => (absence === null && failedCommand) || [])
+  if (kind === undefined) return null
   return {
-    kind: 'skipped-entry',
+    kind: 'failed-command',
     nodes: [],
-    sentence: `Log entry ${entry.index} (${entry.kind}) failed and was skipped, so its change was not made.`,
-    remedy: 'The shop goes on. Report the error in the voters’ logs.',
+    sentence: `A request (${kind}) failed because of an error in Souk, so its change was not made.`,
+    remedy: 'Report the error in the primary’s log. If it began with an upgrade, go back.',
   }
 }
 

@@ -2,8 +2,7 @@
 export const issuePages = {
   'not-a-member': 'troubles/not-ready',
   'no-majority': 'troubles/quorum-lost',
-  'failed-entry': 'troubles/failed-entry',
-  'skipped-entry': 'troubles/failed-entry',
+  'failed-command': 'troubles/failed-command',
   'faulty-voter': 'troubles/no-primary',
   electing: 'troubles/no-primary',
   'storage-failed': 'troubles/deleted-files',

@@ -14,8 +14,8 @@ export function statusCollector(status: StatusReporter): Collector {
     gauge('applied_index', 'The highest log index applied.', view.appliedIndex)
     gauge('halted', '1 while this node has stopped applying the log.', Number(view.halted !== null))
     gauge('feature_level', 'The cluster’s feature level.', view.upgrade.featureLevel ?? 0)
-    const hasFailedEntry = condition.troubles.some(({ kind }) => /^(failed|skipped)-entry$/.test(kind))
-    gauge('entry_failed', '1 while a log entry fails, and for a day after a skip.', Number(hasFailedEntry))
+    const hasFailed = condition.troubles.some(({ kind }) => kind === 'failed-command')
+    gauge('command_failed', '1 for a day after the rule of a command has thrown.', Number(hasFailed))
     gauge('catalog_version', 'The version of this node’s catalog replica.', view.catalog.version)
     gauge('members', 'Members of the cluster.', members.length)
     const aliveCount = members.filter(({ alive }) => alive).length

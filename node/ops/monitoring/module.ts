@@ -14,7 +14,7 @@ import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
-function createClusterApi(status: StatusReporter, { control, failedEntries, upgrades }: Core) {
+function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
   return {
     view: () => status.view(),
     health: () => status.health(),
@@ -26,7 +26,6 @@ function createClusterApi(status: StatusReporter, { control, failedEntries, upgr
       await upgrades.finalize()
       return status.upgrade()
     },
-    skipEntry: failedEntries.skip.bind(failedEntries),
     handOver: control.handOver.bind(control),
     /** Updates a member and returns its new status. */
     patchMember: async (...change: Parameters<ClusterControlService['patchMember']>) => {

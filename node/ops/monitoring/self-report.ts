@@ -1,7 +1,6 @@
 import type { Heartbeat } from '../../core/cluster/failure-detector.ts'
 import type { Core } from '../../core/wiring.ts'
 import { dayMs } from '../../util/durations.ts'
-import { omitUndefined } from '../../util/id-schemas.ts'
 import type { SelfReport } from './event.ts'
 import { reportHeartbeat } from './messages.ts'
 
@@ -19,14 +18,10 @@ export function readSelfReport(heartbeat: Heartbeat | null): SelfReport | null {
   return heartbeat && (reportHeartbeat.read(heartbeat).report ?? emptyReport)
 }
 
-function reportEntries({ clusterTime, failedEntries, shop }: Core) {
-  const failed = failedEntries.blocking()
-  const skipped = shop.skippedEntries().at(-1)
-  const isRecent = skipped !== undefined && clusterTime.calendarMs() - skipped.atMs < dayMs
-  return omitUndefined({
-    failedEntry: failed === null ? undefined : { index: failed.index, kind: failed.kind },
-    skippedEntry: isRecent ? { index: skipped.index, kind: skipped.kind } : undefined,
-  })
+function reportFailedCommand({ clusterTime, shop }: Core) {
+  const failed = shop.failedCommand()
+  const isRecent = failed !== null && clusterTime.calendarMs() - failed.atMs < dayMs
+  return isRecent ? { failedCommand: failed.kind } : {}
 }
 
 /** Adds this node's self-report to its heartbeats, so that other members can explain events to operators. */
@@ -45,7 +40,7 @@ export function provideSelfReport(core: Core): void {
   core.fields.provide(reportHeartbeat, () => {
     const report = {
       ...observed,
-      ...reportEntries(core),
+      ...reportFailedCommand(core),
       // Unrepaired data corruption is reported as `damaged`, but does not take the node out of service.
       trouble: draining.ownReason() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
       repairs: metrics.value('catalog_repairs_total'),

@@ -190,14 +190,13 @@ export class StatusReporter {
   #toMemberState(member: MemberRecord): MemberState {
     const { failureDetector, replication } = this.#options
     const heartbeat = failureDetector.lastHeartbeat(member.id)
-    const { trouble = null, failedEntry, skippedEntry } = readSelfReport(heartbeat) ?? {}
+    const { trouble = null, failedCommand } = readSelfReport(heartbeat) ?? {}
     const carts = heartbeat && cartsHeartbeat.read(heartbeat)
     return {
       node: member.node,
       absence: failureDetector.absence(member.id),
       trouble,
-      failedEntry,
-      skippedEntry,
+      failedCommand,
       underReplicatedCarts: carts?.underReplicatedCarts ?? 0,
       oldestUnderReplicatedMs: carts?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: effectiveCapacity(member) < member.capacity,

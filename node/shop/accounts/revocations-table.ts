@@ -17,7 +17,7 @@ export class RevocationTable {
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-    connection.onReset(() => this.#cache.clear())
+    connection.onReset('revoked_tokens', () => this.#cache.clear())
   }
 
   #write(sql: string, ...values: readonly (string | number)[]): number {

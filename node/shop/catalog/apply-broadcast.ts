@@ -73,4 +73,5 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
     )
   tables.versions.setCurrent({ version: record.version, digest: result })
   tables.versions.append(record)
+  tables.versions.dropOldest()
 }

@@ -1,4 +1,5 @@
 import { getTrustedMs } from '../../core/log/calendar.ts'
+import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { fieldChangesMax } from '../../util/audit.ts'
@@ -12,7 +13,6 @@ import { keepsOtherVariants, mergeFields } from './merge.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
-  CatalogVersionRecord,
   ImageCopy,
   Product,
   ProductChange,
@@ -48,11 +48,8 @@ type CatalogChange = {
   readonly onAccepted?: (position: number, variants: readonly VariantId[]) => Partial<ProductOutcome>
 }
 
-/** Reports the catalog version that a command created, with its diff for each product. */
-export const versionCreated = effect<{
-  record: CatalogVersionRecord
-  history: readonly CatalogHistoryEntry[]
-}>()
+/** Reports the catalog version that a command created. */
+export const versionCreated = effect<CatalogState>('catalog.version')
 
 /** A product, its stored form and its canonical JSON. */
 type Row = { readonly product: Product; readonly stored: StoredProduct; readonly text: string }
@@ -323,5 +320,5 @@ export function applyCatalogChange(
   )
   for (const { before, after } of batch.touched.values())
     tables.variants.recordFormer(before, after?.product ?? null)
-  return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))
+  return succeeded({ version: record.version, outcomes }, versionCreated({ version: record.version, digest }))
 }

@@ -1,15 +1,14 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { commandVersion } from '../../core/log/commands.ts'
-import { collectEffects, query } from '../../core/module.ts'
+import { query } from '../../core/module.ts'
 import { dryRun } from '../../core/state/apply.ts'
 import type { Core } from '../../core/wiring.ts'
+import { limitChanges } from '../../util/audit.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
 import { trackReads, trackValue } from '../../util/read-set.ts'
-import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
 import {
@@ -201,11 +200,11 @@ export class CatalogService {
     const { commands, shop, clock, log } = this.#options
     const body = { kind: writeCatalog.kind, changes, by: 'preview' }
     const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), clusterTimeMs: shop.clusterTimeMs() }
-    const outcome = dryRun(commands, shop, { v: commandVersion, ...envelope, body })
-    const { result } = outcome
+    const listHistory = shop.history.watch()
+    const { result } = dryRun(commands, shop, { ...envelope, body })
     if (!result.ok) throw new SoukError(result.code, result.message, result.data)
-    const [created] = collectEffects([{ outcome }], versionCreated)
-    return { ...(result.value as CatalogChangeResult), history: created?.history ?? [] }
+    const history = listHistory().map((entry) => ({ ...entry, fields: limitChanges(entry.fields) }))
+    return { ...(result.value as CatalogChangeResult), history }
   }
 
   /**

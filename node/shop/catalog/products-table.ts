@@ -39,14 +39,21 @@ export class ProductTable {
   readonly #variants: VariantTable
   /** Emitted before a product's row is written or deleted. */
   readonly writing = new Emitter<[handle: Handle]>()
-  /** Emitted after a product's row was written or deleted. The transaction may still roll back. */
+  /** Emitted when a product's row must be read again later. The transaction may still roll back. */
   readonly written = new Emitter<[id: number]>()
   #generation = 0
 
   constructor(connection: Connection, variants: VariantTable) {
     this.#variants = variants
     this.#connection = connection
-    connection.onReset(() => this.invalidate())
+    connection.onReset('products', () => this.invalidate())
+    connection.onStoring('products', (row) => {
+      const { id, handle } = row as { id: number; handle?: Handle }
+      // A new product can take the id of a deleted one.
+      const before = connection.one<{ handle: Handle }>('SELECT handle FROM products WHERE id = ?', id)
+      for (const each of new Set([before?.handle, handle])) if (each !== undefined) this.writing.emit(each)
+      this.written.emit(id)
+    })
   }
 
   /** Increases whenever product rows may have changed. What is derived from them is valid for one value. */

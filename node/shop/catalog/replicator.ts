@@ -127,13 +127,14 @@ export class CatalogReplicator {
    */
   #onApplied(batch: readonly AppliedEntry[]): void {
     let changed = false
-    for (const { record } of collectEffects(batch, versionCreated)) {
+    for (const { version, digest } of collectEffects(batch, versionCreated)) {
       changed = true
       this.#options.metrics.add('catalog_versions_applied_total')
-      this.#checkPendingDigest(record.version, record.digest)
+      this.#checkPendingDigest(version, digest)
       if (this.#options.raftDriver.raft.role === 'primary') {
         this.#options.metrics.add('catalog_broadcasts_total')
-        this.#options.rpc.publish(catalogTopic, record)
+        for (const record of this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1) ?? [])
+          this.#options.rpc.publish(catalogTopic, record)
         // A newly connected member may miss the broadcast, so also announce the version number, which makes
         // it pull.
         this.#options.announcer.announceSoon()

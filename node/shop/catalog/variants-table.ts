@@ -29,7 +29,7 @@ export class VariantTable {
 
   constructor(connection: Connection) {
     this.#connection = connection
-    connection.onReset(() => this.#clearCaches())
+    connection.onReset('variants', () => this.#clearCaches())
   }
 
   #clearCaches(): void {

@@ -35,8 +35,42 @@ export const customersModule = defineModule({
       `CREATE TRIGGER account_notes_kept AFTER INSERT ON replaced_accounts BEGIN
         UPDATE staff_notes SET subject = new.successor WHERE subject = new.user;
       END;`,
+      `DROP TRIGGER order_notes_erased;
+      DROP TRIGGER customer_notes_kept;
+      DROP TRIGGER note_moved;
+      DROP TRIGGER account_notes_erased;
+      DROP TRIGGER account_notes_kept;`,
     ],
   },
+  triggers: [
+    {
+      after: 'DELETE ON order_contacts',
+      run: `DELETE FROM staff_notes WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index)`,
+    },
+    {
+      after: 'UPDATE OF contact ON order_contacts',
+      when: `lower(old.contact ->> '$.email') IS NOT lower(new.contact ->> '$.email')`,
+      run: `UPDATE staff_notes SET subject = ifnull((SELECT id FROM order_contacts
+          CROSS JOIN orders USING (log_index)
+          WHERE is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''
+            AND lower(contact ->> '$.email') = lower(old.contact ->> '$.email')
+            ORDER BY log_index DESC LIMIT 1), subject)
+        WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index)
+          AND json ->> 'isAboutCustomer'`,
+    },
+    {
+      after: 'UPDATE OF subject ON staff_notes',
+      run: `UPDATE staff_notes SET json = json_set(json, '$.subject', new.subject) WHERE id = new.id`,
+    },
+    {
+      after: 'DELETE ON accounts',
+      run: `DELETE FROM staff_notes WHERE subject = old.id`,
+    },
+    {
+      after: 'INSERT ON replaced_accounts',
+      run: `UPDATE staff_notes SET subject = new.successor WHERE subject = new.user`,
+    },
+  ],
   rows: ({ connection }) => ({ notes: new NoteTable(connection) }),
   commands: [addNote, deleteNote, importCustomers],
   digest: null,

@@ -61,7 +61,7 @@ export class DiscountTable {
     this.#connection = connection
     this.#appendEvent = appendEvent
     this.#settings = settings
-    connection.onReset(() => (this.#automatic = null))
+    connection.onReset('records', () => (this.#automatic = null))
   }
 
   /** Returns whether the shop has a code that shoppers enter. It also works on a non-voter. */

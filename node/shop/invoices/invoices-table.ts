@@ -64,7 +64,7 @@ export class InvoiceTable {
     this.#connection = connection
     this.#appendEvent = appendEvent
     this.#rows = rows
-    connection.onReset(() => (this.#cached = null))
+    connection.onReset('records', () => (this.#cached = null))
   }
 
   /** Returns the letterhead of a document that is issued now. */

@@ -60,15 +60,15 @@ export const placeOrder = command('order.place', {
 
 /**
  * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is
- * null if the state machine finds no such item. With `wasSkipped`, the voters have skipped its placement, and
+ * null if the state machine finds no such item. With `hasFailed`, the rule of its placement has thrown, and
  * no item is needed.
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
-  body: placeBody.extend({ wasSkipped: z.literal(true).optional() }),
+  body: placeBody.extend({ hasFailed: z.literal(true).optional() }),
   result: placeResult.nullable(),
-  apply: (rows: OrderRows, { intent, wasSkipped }, position) =>
-    applyOrderRefuse(rows, intent, position, wasSkipped),
+  apply: (rows: OrderRows, { intent, hasFailed }, position) =>
+    applyOrderRefuse(rows, intent, position, hasFailed),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

@@ -121,6 +121,7 @@ export const ordersModule = defineModule({
       ALTER TABLE order_hours DROP COLUMN shipped_unpaid_amount;
       ALTER TABLE order_hours DROP COLUMN refund_due;
       ALTER TABLE order_hours DROP COLUMN refund_due_amount;`,
+      `DROP TRIGGER discount_uses_erased;`,
     ],
     local: [
       `CREATE TABLE outbox (
@@ -134,6 +135,12 @@ export const ordersModule = defineModule({
     orders: "SELECT value ->> 'count' FROM meta WHERE key = 'orders_digest'",
     orderNumber: "SELECT value FROM meta WHERE key = 'order_number'",
   },
+  triggers: [
+    {
+      after: 'DELETE ON order_contacts',
+      run: `DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
+    },
+  ],
   rows: ({ connection, meta }, { timelines, events }) => ({
     orders: new OrderTable(connection, meta, timelines, events.createAppender(orderEventTypes)),
     deadlines: new DeadlineTable(connection),

@@ -147,7 +147,7 @@ export class OrderTable {
     const before = this.state()
     const digest = new RunningDigest(before.digest)
     digest[sign === 1 ? 'add' : 'remove'](json)
-    this.#meta.setAtCommit('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
+    this.#meta.set('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
     addToHour(this.#connection, order, sign)
     if (sign === 1) putBalance(this.#connection, order)
   }
@@ -171,7 +171,7 @@ export class OrderTable {
 
   /** Sets the counter, so that the next order gets number `count + 1`. */
   skipTo(count: number): void {
-    this.#meta.setAtCommit('order_number', count)
+    this.#meta.set('order_number', count)
   }
 
   /**

@@ -31,9 +31,11 @@ import {
 } from './commands.ts'
 import { isInReview } from './ledger/holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger/ledger.ts'
+import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
 import {
   orderEvent,
+  pickPersonalData,
   type CommittedPage,
   type OrderRecord,
   type PlaceOrderResult,
@@ -123,7 +125,13 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    for (const order of collectEffects(batch, orderChanged)) {
+    for (const { id, revision } of collectEffects(batch, orderChanged)) {
+      const stored = this.#context.stores.shop.orders.get(id)!
+      // A later entry of the batch may have changed the order again.
+      const order =
+        stored.history.length === revision
+          ? stored
+          : { ...getOrderAtRevision(stored, revision), ...pickPersonalData(stored) }
       this.#count(order)
       this.#outbox.applied(order)
       this.#notify(order)

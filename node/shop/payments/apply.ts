@@ -22,7 +22,7 @@ import {
   toErrorData,
 } from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
-import { orderChanged } from '../orders/placing/apply.ts'
+import { reportChange } from '../orders/placing/apply.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
   canWithdraw,
@@ -75,7 +75,7 @@ export function store(
 ): ApplyOutcome<boolean> {
   tables.payments.put({ ...record, changedMs: tables.clusterTimeMs() })
   const after = tables.orders.get(record.order)!
-  return succeeded(true, after.history.length > before.history.length ? orderChanged(after) : undefined)
+  return succeeded(true, after.history.length > before.history.length ? reportChange(after) : undefined)
 }
 
 /**

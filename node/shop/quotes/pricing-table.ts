@@ -50,7 +50,7 @@ const defaultAttributes = pickAttributes(variantDefaults)
  */
 export class PricingTable {
   readonly #appendEvent: AppendEvent<typeof pricingEventTypes>
-  readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants' | 'supports'>
+  readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
   /**
    * The parsed settings, and the newest revision of any setting when they were last compared with their row.
@@ -63,16 +63,14 @@ export class PricingTable {
 
   constructor(
     connection: Connection,
-    rows: Pick<QuoteRows, 'settings' | 'products' | 'variants' | 'supports'>,
+    rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>,
     appendEvent: AppendEvent<typeof pricingEventTypes>,
   ) {
     this.#appendEvent = appendEvent
     this.#rows = rows
     rows.products.written.on(() => this.#attributes.clear())
-    connection.onReset(() => {
-      this.#attributes.clear()
-      this.#cached = null
-    })
+    connection.onReset('products', () => this.#attributes.clear())
+    connection.onReset('records', () => (this.#cached = null))
   }
 
   /** Returns the checkout settings. The revision is 0 if they were never set. */

@@ -42,7 +42,7 @@ export class RecordsTable {
       `SELECT revision AS max FROM records INDEXED BY records_by_revision
         WHERE revision > 0 AND instr(kind, ':') = 0 ORDER BY revision DESC LIMIT 1`,
     )
-    connection.onReset(() => this.#kindRevisions.clear())
+    connection.onReset('records', () => this.#kindRevisions.clear())
   }
 
   getHead(kind: string, id: string): Head | null {

@@ -51,7 +51,7 @@ export class RedirectTable {
     const before = this.findTarget(path)
     if (before === target) return
     this.put({ id: toRedirectId(path), path, target, revision })
-    this.#meta.setAtCommit('redirect_count', this.count() + Number(before === null) - Number(target === null))
+    this.#meta.set('redirect_count', this.count() + Number(before === null) - Number(target === null))
   }
 
   put({ id, path, target, revision }: RedirectRow): void {

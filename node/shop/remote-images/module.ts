@@ -39,8 +39,15 @@ export const remoteImagesModule = defineModule({
       CREATE TRIGGER remote_image_uses_changed AFTER INSERT ON catalog_history BEGIN
         UPDATE remote_image_uses SET is_stale = 1 WHERE handle = NEW.handle;
       END;`,
+      `DROP TRIGGER remote_image_uses_changed;`,
     ],
   },
+  triggers: [
+    {
+      after: 'INSERT ON catalog_history',
+      run: `UPDATE remote_image_uses SET is_stale = 1 WHERE handle = NEW.handle`,
+    },
+  ],
   rows: (database) => ({ remoteImages: new RemoteImageTable(database) }),
   commands: [startCopying, scanRequests, recordResults, abandonHost, rewriteProducts],
   digest: null,

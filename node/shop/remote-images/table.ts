@@ -77,7 +77,7 @@ export class RemoteImageTable {
   }
 
   setProgress(change: Partial<Progress>): void {
-    this.#meta.setAtCommit('remote_images', { ...this.progress(), ...change })
+    this.#meta.set('remote_images', { ...this.progress(), ...change })
   }
 
   #count(name: RemoteImage['state'] | 'copied', difference: number): void {

@@ -19,7 +19,7 @@ import { isOpenStatus } from '../orders/ledger/ledger.ts'
 import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { insert, orderChanged, toCustomer } from '../orders/placing/apply.ts'
+import { insert, reportChange, toCustomer } from '../orders/placing/apply.ts'
 import { draftSchema, type Draft } from './draft.ts'
 import { spreadOverLines } from './moves.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
@@ -187,7 +187,7 @@ export const createOrder = command('order.create', {
       else completeIfReady(tables, order, position)
       settleExchanges(tables, order, position)
       const stored = tables.orders.get(order.id)!
-      return succeeded(omitPersonalData(stored), orderChanged(stored))
+      return succeeded(omitPersonalData(stored), reportChange(stored))
     })
   },
   ...resultByReference,

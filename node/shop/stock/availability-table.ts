@@ -50,7 +50,7 @@ export class AvailabilityTable {
   readonly #cache = new LruMap<VariantId, Row | null>(cachedMax)
   /** Increases whenever rows may have changed. */
   generation = 0
-  /** Emitted when a variant has sold out or become available again. The transaction may still roll back. */
+  /** Emitted before a variant sells out or becomes available again. The transaction may still roll back. */
   readonly flipped = new Emitter<[variant: VariantId]>()
   /** Counts those changes. */
   flipCount = 0
@@ -58,10 +58,14 @@ export class AvailabilityTable {
   constructor(connection: Connection) {
     this.#connection = connection
     this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM availability')
-    connection.onReset(() => {
-      this.#cache.clear()
+    connection.onReset('availability', (keys) => {
+      if (keys === null) this.#cache.clear()
+      else for (const [variant] of keys) this.#cache.delete(variant as VariantId)
       this.generation += 1
     })
+    connection.onStoring('availability', (row) =>
+      this.#reportFlip(row['variant'] as VariantId, Number(row['is_sold_out'] ?? 0)),
+    )
   }
 
   isSoldOut(variant: VariantId): boolean {
@@ -107,7 +111,7 @@ export class AvailabilityTable {
 
   put(row: Row): void {
     const { variant, isSoldOut, soldOutIndex, backorderThreshold, revision } = row
-    const hasFlipped = isSoldOut !== (this.#get(variant)?.isSoldOut ?? 0)
+    this.#reportFlip(variant, isSoldOut)
     const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index,
       backorder_threshold, is_low, revision)
       VALUES (?, ?, ?, ?, ?, ?)`
@@ -115,7 +119,10 @@ export class AvailabilityTable {
     this.#cache.delete(variant)
     this.#newest.invalidate()
     this.generation += 1
-    if (!hasFlipped) return
+  }
+
+  #reportFlip(variant: VariantId, isSoldOut: number): void {
+    if (isSoldOut === (this.#get(variant)?.isSoldOut ?? 0)) return
     this.flipCount += 1
     this.flipped.emit(variant)
   }

@@ -37,8 +37,16 @@ export const withdrawalsModule = defineModule({
         UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL
           WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;`,
+      `DROP TRIGGER withdrawals_erased;`,
     ],
   },
+  triggers: [
+    {
+      after: 'DELETE ON order_contacts',
+      run: `UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL
+          WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
+    },
+  ],
   rows: ({ connection }, { events }) => ({
     withdrawals: new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes)),
   }),

@@ -83,7 +83,7 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
     new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
   )
   shop.setReplicationMode('log')
-  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
+  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
   while (applier.applied.index < applied) applier.applyNext(applied)
   shop.setReplicationMode(feed)
   fillLocal(local)

@@ -121,7 +121,7 @@ export class BucketChecker {
     const { log, shop } = reference
     const ignore = (): void => undefined
     const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
-    const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
+    const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
     const committed = this.#invariants.listCommitted()
     log.persist({ hardState: null, truncateFrom: null, append: committed })
     for (const { index, hashes } of this.#restores.toSorted((one, other) => one.index - other.index)) {

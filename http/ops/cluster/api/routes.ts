@@ -112,13 +112,6 @@ export const clusterRoutes = [
     problems: ['conflict', 'no-primary', 'outcome-unknown'],
     handler: ({ shop }) => shop.node.cluster.finalizeUpgrade(),
   }),
-  administrator('system').post('/api/admin/cluster/skipped-entries', {
-    summary: 'Skip a log entry that has failed, so that its change is not made. It needs no primary',
-    body: requestObject('SkippedEntry', { index: z.int().min(1) }),
-    responses: { 204: 'Skipped' },
-    problems: ['not-found', 'conflict'],
-    handler: ({ shop, body }) => shop.node.cluster.skipEntry(body.index),
-  }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
     summary: 'Acquire the exclusive right to restart this node, for five minutes, if the others can spare it',
     query: z.object({

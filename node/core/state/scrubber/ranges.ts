@@ -44,7 +44,7 @@ export class RowRanges {
     this.#skippedTables = select(tables, isSkipped)
     this.#metaFilter = `key NOT IN ('${select(meta, isSkipped).join("', '")}')`
     this.#connection = connection
-    connection.onReset(() => (this.#tables = null))
+    connection.onReset('migrations', () => (this.#tables = null))
   }
 
   /** Returns the names of the tables that can be compared, in alphabetical order. */

@@ -4,7 +4,6 @@ import { collectEffects, formatInstant } from '../../../core/log/outcome.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { Applier } from '../../../core/state/applier.ts'
 import { digestMismatch } from '../../../core/state/state-digest.ts'
-import { application } from '../../../modules.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
@@ -113,8 +112,8 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
   // The voters have logged the commands that they rejected.
   const ignore = (): void => undefined
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
-  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  for (const { index } of collectEffects([...applier.replay(last)], digestMismatch))
+  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
+  for (const { index } of collectEffects(applier.replay(last), digestMismatch))
     replay.onDamage(
       `replaying the log through entry ${index} gives other rows than the cluster had; ` +
         `if a rule has changed since, ${adviseRelease(stores)}`,

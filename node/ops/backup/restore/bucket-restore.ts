@@ -98,9 +98,10 @@ export async function listUnreplayed(
   ))
     for (const entry of typeof entries === 'string' ? [] : entries) {
       const command = tryParseJson(entry.data) as
-        | { id: string; atMs: number; body?: { kind: string } }
+        | { id: string; atMs: number; kind?: string; body?: { kind: string } }
         | undefined
-      if (entry.index > index && command?.body?.kind === placeOrder.kind)
+      // An entry of 1.0.0-rc.2 has the kind in its body.
+      if (entry.index > index && command !== undefined && (command.body ?? command).kind === placeOrder.kind)
         lines.set(command.id, `${command.id}  ${formatInstant(command.atMs)}  after the gap`)
     }
   return [...lines.values()]
@@ -166,9 +167,6 @@ class Restore {
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
     )
-    for (const { index, kind } of stores.shop.skippedEntries())
-      if (index > backup.summary.index)
-        this.#notes.push(`log entry ${index} (${kind}) fails, and was skipped`)
     let head: RestoringStores | null = null
     try {
       head = toMs === null ? null : await this.#replayHead(newest)

@@ -31,7 +31,7 @@ import {
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { findAccess } from '../owner.ts'
-import { insert, isErased, orderChanged } from '../placing/apply.ts'
+import { insert, isErased, reportChange } from '../placing/apply.ts'
 import { isReadyToComplete } from '../shipments/fulfillment.ts'
 import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
@@ -48,7 +48,7 @@ export const inReviewProblem = 'the shop is checking whether this order has ship
 
 /** Returns the order, without personal data, as a command's result. */
 export function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
-  return succeeded(omitPersonalData(order), changed === null ? undefined : orderChanged(changed))
+  return succeeded(omitPersonalData(order), changed === null ? undefined : reportChange(changed))
 }
 
 /** Returns a rejection as a command's result. */

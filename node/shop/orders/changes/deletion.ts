@@ -8,7 +8,7 @@ import { nested, withValues } from '../../../util/message.ts'
 import { withHold } from '../ledger/holds.ts'
 import { findReasonToKeep, omitPersonalData } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { orderChanged } from '../placing/apply.ts'
+import { reportChange } from '../placing/apply.ts'
 import { appendEntry } from './apply-change.ts'
 import type { DeletionBody } from './order-change.ts'
 
@@ -40,7 +40,7 @@ export function applyDeletion(
   tables.erasures.append({ index, guests: [], orders: [id] })
   if (status !== 'placed') {
     tables.orders.update(deleted, index, 'changed')
-    return succeeded(null, orderChanged(deleted))
+    return succeeded(null, reportChange(deleted))
   }
   const entry = {
     status: 'cancelled',

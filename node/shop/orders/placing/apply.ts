@@ -6,7 +6,7 @@
 import { sumByVariant } from '../../../../crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '../../../../crdt/types.ts'
 import type { EntryPosition } from '../../../core/log/commands.ts'
-import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { formatInstant, type ApplyOutcome, type Effect } from '../../../core/log/outcome.ts'
 import { effect, succeeded } from '../../../core/module.ts'
 import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../../util/ids.ts'
 import { orderTotalMax } from '../../../util/money.ts'
@@ -28,7 +28,12 @@ import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
 
 /** Reports the order that a command created or changed. */
-export const orderChanged = effect<OrderRecord>()
+export const orderChanged = effect<{ id: OrderId; revision: number }>('order.changed')
+
+/** Returns the effect of a command that has stored this order. */
+export function reportChange({ id, history }: OrderRecord): Effect {
+  return orderChanged({ id, revision: history.length })
+}
 
 /** An order without personal data, with the tags of the cart entries that it bought. */
 type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
@@ -198,7 +203,7 @@ export function insert(
   const order = isRestored ? putInReview(created, 0) : created
   if (isRestored) tables.deadlines.suspend(order.id)
   tables.orders.insert(order, index, tags)
-  return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
+  return succeeded({ ...omitPersonalData(order), tags }, reportChange(order))
 }
 
 /**
@@ -284,15 +289,15 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
 /**
  * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that
  * is unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and
- * returns a null result. An order whose placement `wasSkipped` is refused in any case.
+ * returns a null result. An order whose placement `hasFailed` is refused in any case.
  */
 export function applyOrderRefuse(
   tables: OrderRows,
   evidence: OrderIntent,
   { atMs, index }: EntryPosition,
-  wasSkipped = false,
+  hasFailed = false,
 ): ApplyOutcome<PlaceResult | null> {
-  const refusal: Refusal | null = wasSkipped
+  const refusal: Refusal | null = hasFailed
     ? { reason: 'conflict' }
     : (checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence))
   if (refusal === null) return succeeded(null)

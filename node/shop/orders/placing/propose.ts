@@ -1,4 +1,5 @@
 import type { OrderIntent } from '../../../../crdt/types.ts'
+import { isRuleFailure } from '../../../core/log/outcome.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { CommandId, Tag } from '../../../util/ids.ts'
 import { markLateRefusal, placeOrder, refuseOrder } from '../commands.ts'
@@ -30,15 +31,14 @@ export async function proposeOrder(
   const refusalId = `order-refuse:${intent.id}` as CommandId
   const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
-  // The command itself never fails: it places or refuses. So a conflict means that the voters have skipped
-  // it.
-  const refuseSkipped = async (error: unknown) => {
-    if (!isSoukError(error) || error.code !== 'conflict') throw error
-    const id = `order-skipped:${intent.id}` as CommandId
+  // The command places or refuses. If it fails instead, the shopper must still get an outcome.
+  const refuseFailed = async (error: unknown) => {
+    if (!isRuleFailure(error) && !(isSoukError(error) && error.code === 'too-large')) throw error
+    const id = `order-failed:${intent.id}` as CommandId
     return (await log.propose(
       refuseOrder,
       id,
-      { intent: omitPersonalData(intent), wasSkipped: true },
+      { intent: omitPersonalData(intent), hasFailed: true },
       options,
     ))!
   }
@@ -46,7 +46,7 @@ export async function proposeOrder(
     refusal ??
     (await log
       .propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options)
-      .catch(refuseSkipped))
+      .catch(refuseFailed))
   return { order, tags }
 }
 

@@ -18,7 +18,7 @@ import { omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 
 /** Reports an order that has left the review. */
-export const orderReleased = effect<OrderRecord>()
+export const orderReleased = effect<{ id: OrderId }>('order.released')
 
 /**
  * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in
@@ -70,7 +70,8 @@ export function applyRelease(
     if (release.notify) publishSince(tables, after, publishedRevision)
   } else if (due.length > 0) tables.orders.rewrite(after, index)
   issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  return succeeded(omitPersonalData(after), orderReleased(completeErasure(tables, after, index)))
+  completeErasure(tables, after, index)
+  return succeeded(omitPersonalData(after), orderReleased({ id: after.id }))
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { runCommand } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
@@ -190,7 +190,7 @@ test('a command from an unknown release halts the state machine', () => {
   const { shop } = memoryStores()
   const command = { v: 2, id: 'x' as CommandId, atMs: 0, body: { kind: 'member.remove' } }
   expect(() =>
-    shop.transaction((tables) => applyEntry(application.commands, tables, command as never, 1)),
+    shop.transaction((tables) => runCommand(application.commands, tables, command as never, 1)),
   ).toThrow('format version')
   expect(shop.results.get('x' as CommandId)).toBeNull()
 })

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
-import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { runCommand } from '../../../../node/core/state/apply.ts'
 import { application } from '../../../../node/modules.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
@@ -94,10 +94,10 @@ describe('a change with an idempotency key', () => {
     const refused = shop.shop.transaction((tables) => {
       const full = withStubs(tables, { results: withStubs(tables.results, { hasDayCapacity: () => false }) })
       const id = 'product:first' as CommandId
-      return applyEntry(
+      return runCommand(
         application.commands,
         full,
-        { v: 1, id, atMs: 0, clusterTimeMs: 0, body: priced(5_000) },
+        { id, atMs: 0, clusterTimeMs: 0, body: priced(5_000) },
         shop.index + 1,
       )
     })

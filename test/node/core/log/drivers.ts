@@ -1,6 +1,6 @@
 /** A cluster of Raft drivers in virtual time, on in-memory stores whose disks can fill up or fail. */
 
-import { commandVersion } from '../../../../node/core/log/commands.ts'
+import type { CommandRequest } from '../../../../node/core/log/commands.ts'
 import { RaftDriver } from '../../../../node/core/log/driver.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import type { LogStore } from '../../../../node/core/log/store.ts'
@@ -8,6 +8,7 @@ import type { Transport } from '../../../../node/core/network/port.ts'
 import type { LogEntry, RaftMessage } from '../../../../node/core/raft/types.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores, type Stores } from '../../../../node/core/state/databases.ts'
+import { Evaluator } from '../../../../node/core/state/evaluator.ts'
 import { application } from '../../../../node/modules.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
@@ -33,9 +34,9 @@ type DiskState = 'fine' | 'full' | 'failing'
 const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setReplicationMode'])
 
 /** Returns a command that creates the product `id`. */
-export function toCommand(id: string): string {
+export function toCommand(id: string): CommandRequest {
   const body = { kind: 'catalog.write', changes: [replace(id)], by: 'test' }
-  return JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, clusterTimeMs: 1, body })
+  return { command: { id: id as CommandId, atMs: 1, clusterTimeMs: 1, body }, fingerprint: 1, sizeBytes: 1 }
 }
 
 /** One Raft driver with its stores and injectable disk faults. */
@@ -81,12 +82,13 @@ export class DriverNode {
       flush: () => undefined,
     } as unknown as Transport
     return new RaftDriver({
-      applier: new Applier({
+      evaluator: new Evaluator({
         commands: application.commands,
-        ...this.stores,
+        shop: this.stores.shop,
         logger: silent,
-        metrics: this.metrics,
+        crashGuard: { run: (_request, rules) => rules() },
       }),
+      applier: new Applier({ ...this.stores, logger: silent, metrics: this.metrics }),
       nodeConfig,
       limits: productionLimits,
       selfId: this.id,

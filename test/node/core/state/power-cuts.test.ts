@@ -30,7 +30,7 @@ const silent = (): void => undefined
 const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }
 
 function applyAll({ log, shop }: OpenedStores): void {
-  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
+  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
   while (applier.applyNext(log.lastIndex()).length > 0);
 }
 

@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { runCommand } from '../../../../node/core/state/apply.ts'
 import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import { application } from '../../../../node/modules.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
@@ -32,7 +32,7 @@ test('applying an order takes fourteen statements, and a batch writes the counte
       const order = intent({ id: orderId(number), tags: [tag(`x.${number}`)], note: 'Ring twice.' })
       const body = { kind: 'order.place', intent: order }
       const command = { v: 1, id: `order:${number}` as CommandId, atMs: 0, clusterTimeMs: 0, body } as const
-      applyEntry(application.commands, shop, command, stateMachine.index + number)
+      runCommand(application.commands, shop, command, stateMachine.index + number)
     }
   })
   // Three are for its event, and one for its balance.
@@ -82,7 +82,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
         clusterTimeMs: 0,
         body: submit(number),
       } as const
-      applyEntry(application.commands, shop, command, stateMachine.index + number)
+      runCommand(application.commands, shop, command, stateMachine.index + number)
     }
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.

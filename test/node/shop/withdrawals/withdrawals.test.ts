@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../node/core/log/commands.ts'
-import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { runCommand } from '../../../../node/core/state/apply.ts'
 import { application } from '../../../../node/modules.ts'
 import { receiveWithdrawal } from '../../../../node/shop/withdrawals/commands.ts'
 import type { Withdrawal } from '../../../../node/shop/withdrawals/withdrawal.ts'
@@ -82,7 +82,7 @@ test('a withdrawal is late only after the delivery time and the period', async (
       clusterTimeMs: 0,
     }
     const command = { ...envelope, body: { kind: receiveWithdrawal.kind, ...body } }
-    applyEntry(application.commands, shop, command as Command, shop.applied().index + count)
+    runCommand(application.commands, shop, command as Command, shop.applied().index + count)
     return shop.withdrawals.get(id)?.isLate
   }
   expect(isLate(1, shipped, 17.9)).toBe(false)

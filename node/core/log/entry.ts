@@ -1,0 +1,88 @@
+/** The data of a log entry: what one command has written. Every later release must be able to read it. */
+
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { z } from 'zod'
+import { InvariantError } from '../../util/errors.ts'
+import { compiled } from '../../util/id-schemas.ts'
+import { tryParseJson } from '../../util/json.ts'
+import type { LogEntry } from '../raft/types.ts'
+import { changeTooLarge, changesetLengthMax, changesetSchema, type Changeset } from '../sqlite/changesets.ts'
+
+/** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
+const entryVersion = 2
+/** Rows with more characters are compressed, because an import repeats each text in several tables. */
+const plainLengthMax = 32 * 1024
+/** The most characters of compressed rows. It is half of a frame of the peer protocol. */
+const compressedLengthMax = 4 * 1024 * 1024
+const decompressedSizeBytesMax = 2 * changesetLengthMax
+const zstdOptions = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
+
+/** Validates the data of a log entry of the kind `command`. */
+export const entryDataSchema = z.object({
+  v: z.literal(entryVersion),
+  /** The position for which the rows were computed. They are wrong at any other. */
+  index: z.int(),
+  term: z.int(),
+  /** The id, kind and time of the command. */
+  id: z.string(),
+  kind: z.string(),
+  atMs: z.number(),
+  /** Set if an idle shop writes such entries too, so that a backup may lack this one. */
+  isHousekeeping: z.literal(true).optional(),
+  effect: z.object({ type: z.string(), data: z.unknown().optional() }).optional(),
+  /** The changeset, or its JSON as zstd in base64. */
+  rows: z.union([changesetSchema, z.string()]),
+})
+/** The data of a log entry of the kind `command`. */
+export type EntryData = z.infer<typeof entryDataSchema>
+
+/**
+ * Returns the data of a log entry, and whether its rows are so large that they were compressed.
+ * @throws `too-large`
+ */
+export function encodeEntry(
+  header: Omit<EntryData, 'v' | 'rows'>,
+  changeset: Changeset,
+): { data: string; isLarge: boolean } {
+  const json = JSON.stringify(changeset)
+  const isLarge = json.length > plainLengthMax
+  const head = JSON.stringify({ v: entryVersion, ...header }).slice(0, -1)
+  return { data: `${head},"rows":${isLarge ? `"${compress(json)}"` : json}}`, isLarge }
+}
+
+function compress(json: string): string {
+  const bytes = Buffer.from(json)
+  if (bytes.length > decompressedSizeBytesMax) throw changeTooLarge()
+  const compressed = zstdCompressSync(bytes, zstdOptions).toString('base64')
+  if (compressed.length > compressedLengthMax) throw changeTooLarge()
+  return compressed
+}
+
+/**
+ * Parses the data of a log entry of the kind `command`.
+ * @throws InvariantError if it has another format, or was computed for another position in the log.
+ */
+export function decodeEntry({ index, term, data }: LogEntry): EntryData {
+  const entry = compiled(entryDataSchema).safeParse(tryParseJson(data)).data
+  if (entry === undefined) throw new InvariantError('it has a format that this release does not read')
+  if (entry.index !== index || entry.term !== term)
+    throw new InvariantError(`its rows were computed for entry ${entry.index} of term ${entry.term}`)
+  return entry
+}
+
+/** Returns whether storing an entry is enough work for one turn of the event loop. */
+export function isLargeEntry({ rows }: EntryData): boolean {
+  return typeof rows === 'string'
+}
+
+/** Returns the rows of an entry. It throws if they are malformed. */
+export function readChangeset({ rows }: EntryData): Changeset {
+  if (typeof rows !== 'string') return rows
+  const json = zstdDecompressSync(Buffer.from(rows, 'base64'), { maxOutputLength: decompressedSizeBytesMax })
+  return compiled(changesetSchema).parse(JSON.parse(json.toString()))
+}
+
+/** Returns whether 1.0.0-rc.2 wrote an entry. Only the rules of that release can apply it. */
+export function needsOldRules({ kind, data }: Pick<LogEntry, 'kind' | 'data'>): boolean {
+  return kind === 'command' && data.startsWith('{"v":1,')
+}

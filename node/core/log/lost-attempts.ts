@@ -1,0 +1,38 @@
+import type { Clock } from '../../util/clock.ts'
+import type { CommandId, MemberId, Term } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
+
+const commandsMax = 10_000
+/** Long enough for a supervisor to restart a node, which then reports whether the request has ended it. */
+const holdMaxMs = 15_000
+
+type Primary = { readonly id: MemberId; readonly term: Term }
+type Attempt = Primary & { readonly atMs: number }
+
+/**
+ * Remembers the primaries that got a command and never responded. If two of them are gone, the command may be
+ * the cause, so it is not sent to a third right away. `CrashGuard` decides once they are back.
+ */
+export class LostAttempts {
+  readonly #clock: Clock
+  readonly #isAlive: (member: MemberId) => boolean
+  /** For each command, its last attempt in each of its last two terms. */
+  readonly #attempts = new LruMap<CommandId, readonly Attempt[]>(commandsMax)
+
+  constructor(clock: Clock, isAlive: (member: MemberId) => boolean) {
+    this.#clock = clock
+    this.#isAlive = isAlive
+  }
+
+  add(id: CommandId, primary: Primary): void {
+    const earlier = (this.#attempts.get(id) ?? []).filter(({ term }) => term !== primary.term)
+    this.#attempts.set(id, [...earlier.slice(-1), { ...primary, atMs: this.#clock.monotonicMs() }])
+  }
+
+  /** Returns whether a command must wait instead of going to this primary. */
+  isHeld(id: CommandId, primary: Primary): boolean {
+    const last = this.#attempts.peek(id)?.[1]
+    if (last === undefined || last.term >= primary.term) return false
+    return !this.#isAlive(last.id) && this.#clock.monotonicMs() - last.atMs < holdMaxMs
+  }
+}

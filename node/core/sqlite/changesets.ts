@@ -1,0 +1,216 @@
+/**
+ * Captures the rows that a piece of work writes, and stores them in another copy of the database. It is a
+ * small relative of SQLite's session extension, which better-sqlite3 does not include.
+ */
+
+import { z } from 'zod'
+import { SoukError, assert } from '../../util/errors.ts'
+import type { Connection, RowKey, Value } from './connection.ts'
+import type { TableSchema, TableSchemas } from './migrations.ts'
+
+const rowsSchema = z.array(z.array(z.union([z.string(), z.number(), z.null()])))
+
+/** Validates a changeset. It names its tables and columns, so that a later release can read it. */
+export const changesetSchema = z.array(
+  z.object({
+    table: z.string(),
+    /** The names of the values of each row in `put`, joined by commas. The primary key comes first. */
+    columns: z.string(),
+    /** The rows that were inserted or updated, as they are afterward. */
+    put: rowsSchema,
+    /** The primary keys of the rows that are gone. */
+    deleted: rowsSchema.optional(),
+  }),
+)
+/** The net effect of some writes, with one item for each table. */
+export type Changeset = z.infer<typeof changesetSchema>
+type TableChanges = Changeset[number]
+
+/**
+ * An SQL trigger, such as `{ after: 'DELETE ON accounts', run: 'DELETE FROM notes WHERE id = old.id' }`. It
+ * is a rule, so it belongs to the release and not to the file, and it does not fire for a stored changeset.
+ */
+export type Trigger = { readonly after: string; readonly when?: string; readonly run: string }
+
+/** The most characters in the rows of one changeset. It bounds the memory and the time that storing takes. */
+export const changesetLengthMax = 24 * 1024 * 1024
+/** What a value counts for, besides its text. */
+const valueOverheadLength = 8
+
+/** Returns the error for a change whose rows exceed a limit. */
+export function changeTooLarge(): SoukError {
+  return new SoukError('too-large', 'the change is too large; make it in smaller parts')
+}
+
+function quote(names: readonly string[], prefix = ''): string {
+  return names.map((name) => `${prefix}"${name}"`).join()
+}
+
+function matchKey({ key }: TableSchema): string {
+  return key.map((name) => `"${name}" = ?`).join(' AND ')
+}
+
+function measure(row: readonly Value[]): number {
+  let length = row.length * valueOverheadLength
+  for (const value of row) {
+    if (typeof value === 'string') length += value.length
+    else assert(value === null || Number.isFinite(value), 'a replicated value is text, a number or null')
+  }
+  return length
+}
+
+/** Captures and stores the changesets of one database. */
+export class Changesets {
+  readonly #connection: Connection
+  readonly #tables: TableSchemas
+  readonly #names: readonly string[]
+  /** Whether the current database has the triggers of `capture`. A node that never leads needs none. */
+  #canCapture = false
+  #isStoring = false
+  /** During `capture`, the keys that were written, by table and by their text. */
+  #written: Map<string, Map<Value, RowKey>> | null = null
+  /** During `tentatively`, the changes that the rollback will undo. */
+  #tentative: TableChanges[] | null = null
+  readonly #readers = new Map<string, { readonly sql: string; readonly columns: string }>()
+  readonly #putSql = new Map<string, string>()
+
+  constructor(connection: Connection, tables: TableSchemas, triggers: readonly Trigger[]) {
+    this.#connection = connection
+    this.#tables = tables
+    this.#names = Object.keys(tables)
+    connection.onOpen((database) => {
+      this.#canCapture = false
+      database.function('runs_rules', () => Number(!this.#isStoring))
+      // Otherwise no trigger sees the row that an INSERT OR REPLACE deletes.
+      database.exec('PRAGMA recursive_triggers = ON')
+      for (const [number, { after, when = 'true', run }] of triggers.entries())
+        database.exec(`CREATE TEMP TRIGGER IF NOT EXISTS rule_${number} AFTER ${after}
+          WHEN runs_rules() AND (${when}) BEGIN ${run}; END`)
+    })
+  }
+
+  /** Runs `work` in a transaction and rolls that back. It may write only through `capture` and `store`. */
+  tentatively(work: () => void): void {
+    this.#prepareCapture()
+    this.#tentative = []
+    try {
+      this.#connection.rolledBack(work)
+      for (const changes of this.#tentative) this.#resetCaches(changes)
+    } finally {
+      this.#tentative = null
+    }
+  }
+
+  /**
+   * Runs `work` within `tentatively`, and returns the rows that it has written, with the columns that exist
+   * at a feature level. The rows are read afterward, so one that is written twice counts once.
+   *
+   * @throws `too-large`; `conflict` if it has used a table or column of a higher level, which an older
+   * release could not store. Let the error end `tentatively`, which undoes the writes.
+   */
+  capture(level: number, work: () => void): Changeset {
+    assert(this.#tentative !== null, 'captured rows are rolled back')
+    const written = new Map<string, Map<Value, RowKey>>()
+    this.#written = written
+    try {
+      work()
+    } finally {
+      this.#written = null
+    }
+    const changeset: Changeset = []
+    let length = 0
+    for (const [table, keys] of written) {
+      const { sql, columns } = this.#getReader(table, level)
+      const changes: TableChanges = { table, columns, put: [] }
+      for (const key of keys.values()) {
+        const row = this.#connection.values(sql, ...key) as RowKey | undefined
+        if (row === undefined) (changes.deleted ??= []).push(key)
+        else if (row.pop() === 0) changes.put.push(row)
+        else throw notAtLevel(table)
+        length += measure(row ?? key)
+        if (length > changesetLengthMax) throw changeTooLarge()
+      }
+      changeset.push(changes)
+    }
+    this.#tentative.push(...changeset)
+    return changeset
+  }
+
+  /**
+   * Writes a changeset, inside the caller's transaction. A column that it does not name gets its default.
+   * @throws InvariantError if it names a table or column that this release lacks.
+   */
+  store(changeset: Changeset): void {
+    this.#isStoring = true
+    try {
+      for (const changes of changeset) this.#storeTable(changes)
+    } finally {
+      this.#isStoring = false
+    }
+    this.#tentative?.push(...changeset)
+  }
+
+  #storeTable(changes: TableChanges): void {
+    const { table, columns, put, deleted = [] } = changes
+    const connection = this.#connection
+    const putSql = this.#getPutSql(table, columns)
+    connection.announceRows(table, columns, deleted, put)
+    for (const key of deleted)
+      connection.run(`DELETE FROM "${table}" WHERE ${matchKey(this.#tables[table]!)}`, ...key)
+    // Unlike an upsert, REPLACE also works when two rows have swapped a unique value.
+    for (const row of put) connection.run(putSql, ...row)
+    this.#resetCaches(changes)
+  }
+
+  #resetCaches({ table, put, deleted }: TableChanges): void {
+    this.#connection.invalidateRows(table, deleted === undefined ? put : [...put, ...deleted])
+  }
+
+  #getPutSql(table: string, columns: string): string {
+    return this.#putSql.getOrInsertComputed(`${table} ${columns}`, () => {
+      assert(this.#names.includes(table), `this release has table ${table}`)
+      const known = this.#tables[table]!.columns.map(({ name }) => name)
+      const names = columns.split(',')
+      for (const name of names) assert(known.includes(name), `this release has column ${table}.${name}`)
+      return `INSERT OR REPLACE INTO "${table}" (${quote(names)}) VALUES (${names.map(() => '?').join()})`
+    })
+  }
+
+  /** The query's last value says whether the row uses a column above `level`. */
+  #getReader(table: string, level: number) {
+    return this.#readers.getOrInsertComputed(`${table} ${level}`, () => {
+      const schema = this.#tables[table]!
+      const names = schema.columns.filter((column) => column.level <= level).map(({ name }) => name)
+      if (names.length === 0) throw notAtLevel(table)
+      const usesNewer = schema.columns
+        .filter((column) => column.level > level)
+        .map(({ name, defaultSql }) => ` OR "${name}" IS NOT (${defaultSql})`)
+      const sql = `SELECT ${quote(names)}, 0${usesNewer.join('')} FROM "${table}" WHERE ${matchKey(schema)}`
+      return { sql, columns: names.join() }
+    })
+  }
+
+  #prepareCapture(): void {
+    if (this.#canCapture) return
+    const { database } = this.#connection
+    database.function('note_key', { varargs: true }, (number, ...key) => {
+      const keys = this.#written?.getOrInsertComputed(this.#names[number as number]!, () => new Map())
+      keys?.set(key.length === 1 ? (key[0] as Value) : JSON.stringify(key), key as RowKey)
+      return null
+    })
+    const rowsByEvent = { INSERT: ['new.'], UPDATE: ['old.', 'new.'], DELETE: ['old.'] }
+    const statements = this.#names.flatMap((table, number) =>
+      Object.entries(rowsByEvent).map(([event, rows]) => {
+        const notes = rows.map((row) => `note_key(${number}, ${quote(this.#tables[table]!.key, row)})`)
+        return `CREATE TEMP TRIGGER IF NOT EXISTS capture_${event}_${number} AFTER ${event} ON "${table}"
+          BEGIN SELECT ${notes.join()}; END;`
+      }),
+    )
+    database.exec(statements.join(''))
+    this.#canCapture = true
+  }
+}
+
+function notAtLevel(table: string): SoukError {
+  return new SoukError('conflict', `this change of ${table} is not available until the upgrade is finalized`)
+}

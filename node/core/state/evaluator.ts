@@ -1,0 +1,130 @@
+/** Runs commands on the primary, and turns each into the data of a log entry. See "Evaluating" in README.md. */
+
+import type { Environment } from '../../util/environment.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { isRandomCommandId } from '../../util/ids.ts'
+import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/commands.ts'
+import type { Command, CommandEvaluator, CommandRequest, Evaluation, LogView } from '../log/commands.ts'
+import { decodeEntry, encodeEntry, isLargeEntry, readChangeset, type EntryData } from '../log/entry.ts'
+import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
+import type { LogPosition } from '../log/pending.ts'
+import { isStorageFailure } from '../sqlite/connection.ts'
+import { runCommand } from './apply.ts'
+import type { CommandTable } from './commands.ts'
+import type { CrashGuard } from './crash-guard.ts'
+import type { ShopDatabase } from './shop.ts'
+import { checkState } from './state-digest.ts'
+
+/** A batch ends once its entries have this many characters: about 60 orders, or 30 ms of work. */
+const batchLengthMax = 192 * 1024
+/** The most characters of unapplied entries that a batch stores first. With more, it waits for them. */
+const unappliedLengthMax = 48 * 1024
+
+/** The commands that an idle cluster runs too, and whose effects no restore keeps. */
+const housekeeping = new Set<string>([checkState, ...clusterCommands].map(({ kind }) => kind)).difference(
+  new Set([createCluster.kind, finalizeUpgrade.kind]),
+)
+
+type EvaluatorOptions = Pick<Environment, 'logger'> & {
+  readonly commands: CommandTable
+  readonly shop: ShopDatabase
+  readonly crashGuard: Pick<CrashGuard, 'run'>
+}
+
+/** Computes what commands write, without changing `shop.db`. */
+export class Evaluator implements CommandEvaluator {
+  readonly #options: EvaluatorOptions
+  /** What the rule of a request has thrown. The next batch records that instead of running it again. */
+  readonly #errors = new WeakMap<CommandRequest, unknown>()
+
+  constructor(options: EvaluatorOptions) {
+    this.#options = options
+  }
+
+  evaluate(requests: readonly CommandRequest[], log: LogView): Evaluation[] {
+    const { changesets } = this.#options.shop
+    const evaluations: Evaluation[] = []
+    let running: CommandRequest | undefined
+    try {
+      const unapplied = this.readUnapplied(log)
+      if (unapplied === null) return []
+      changesets.tentatively(() => {
+        for (const entry of unapplied) changesets.store(readChangeset(entry))
+        let length = 0
+        for (running of requests) {
+          const position = { index: log.lastIndex + evaluations.length + 1, term: log.term }
+          const { isLarge, ...evaluation } = this.#evaluateOne(running, position)
+          evaluations.push(evaluation)
+          length += evaluation.data.length
+          if (isLarge || length >= batchLengthMax) break
+        }
+      })
+    } catch (error) {
+      if (isStorageFailure(error)) throw error
+      // An earlier entry can't be stored. The applier reports that when it gets there.
+      if (running === undefined) return []
+      if (this.#errors.has(running)) throw error
+      // The rollback has undone the command, and the entries before it stand. So no command needs a savepoint.
+      this.#noteError(running, error)
+      if (evaluations.length === 0) return this.evaluate(requests, log)
+    }
+    return evaluations
+  }
+
+  /** Returns the entries that lead from `shop.db` to the end of the log, or null if they are too large. */
+  readUnapplied(log: LogView): EntryData[] | null {
+    const appliedIndex = this.#options.shop.applied().index
+    if (appliedIndex === log.lastIndex) return []
+    const entries = log.entries(appliedIndex + 1, log.lastIndex, unappliedLengthMax)
+    if (appliedIndex + entries.length !== log.lastIndex) return null
+    if (entries[0]!.data.length > unappliedLengthMax) return null
+    const decoded = entries.filter(({ kind }) => kind === 'command').map(decodeEntry)
+    return decoded.some(isLargeEntry) ? null : decoded
+  }
+
+  #evaluateOne(request: CommandRequest, position: LogPosition) {
+    const { commands, crashGuard, shop } = this.#options
+    const { command } = request
+    const hasFailed = this.#errors.has(request)
+    let outcome!: ApplyOutcome
+    const changeset = shop.changesets.capture(shop.clusterLevel()?.level ?? commands.featureLevel, () => {
+      outcome = hasFailed
+        ? this.#recordFailure(command, this.#errors.get(request), position)
+        : crashGuard.run(request, () => runCommand(commands, shop, command, position.index))
+    })
+    const { id, atMs, body } = command
+    const isHousekeeping = hasFailed || this.#isHousekeeping(command) || undefined
+    const header = { ...position, id, kind: body.kind, atMs, isHousekeeping, effect: outcome.effect }
+    return { ...encodeEntry(header, changeset), result: outcome.result }
+  }
+
+  #isHousekeeping({ body }: Command): boolean {
+    return (
+      housekeeping.has(body.kind) || this.#options.commands.get(body).isHousekeeping?.(body as never) === true
+    )
+  }
+
+  #noteError(request: CommandRequest, error: unknown): void {
+    this.#errors.set(request, error)
+    if (isTooLarge(error)) return
+    const details =
+      error instanceof Error ? { reason: error.message, stack: error.stack } : { reason: typeof error }
+    const { kind } = request.command.body
+    this.#options.logger.error({ kind, ...details }, 'a command has failed, and has changed nothing')
+  }
+
+  /** A failure gets an entry too, because only its commit proves that no other primary has run the command. */
+  #recordFailure({ id, body }: Command, error: unknown, { index }: LogPosition): ApplyOutcome {
+    const { shop } = this.#options
+    const isRefusal = isSoukError(error) && (isTooLarge(error) || error.code === 'conflict')
+    const outcome = isRefusal ? failed(error.code, error.source.message) : ruleFailed()
+    if (!isTooLarge(error)) shop.setFailedCommand(body.kind)
+    // An id that comes back, such as that of a payment, must get another chance once the rule is fixed.
+    if (isRandomCommandId(id) && shop.results.get(id) === null) shop.results.put(id, index, outcome.result)
+    return outcome
+  }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return isSoukError(error) && error.code === 'too-large'
+}

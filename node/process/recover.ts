@@ -13,6 +13,7 @@ import type {
   SurvivorPosition,
 } from '../ops/backup/restore/bucket-catch-up.ts'
 import { holdOldOrders } from '../ops/backup/restore/old-orders.ts'
+import { applyRenumbered } from '../ops/backup/restore/renumbering.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { formatOrderNumber } from '../shop/orders/order-number.ts'
 import { recoverStock } from '../shop/stock/recovery.ts'
@@ -243,12 +244,10 @@ function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: Recovery
   const survivor = inspectSurvivor(stores)
   if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
-    // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and
-    // event ids. The other voters may have given the old numbers to different entries. That also holds after
-    // an entry that fails here.
     forkOnce(stores, marker)
-    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
-    // The review comes last, so that those entries have the results that the old cluster may have reported.
+    const applyRest = () => applyThrough(stores, stores.log.lastIndex(), ports.logger)
+    if (hasOrders) applyRenumbered(stores.shop, stores.connections.shop, applyRest)
+    // The review comes last, because the rows of those entries would undo it.
     holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
     stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))

@@ -123,8 +123,8 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,
   SoukBackupIncomplete: referToLostImage,
-  SoukEntryFailed: async ({ cluster }) => {
-    await cluster.primary!.parts.raftDriver.propose('no command')
+  SoukCommandFailed: ({ cluster }) => {
+    for (const { stores } of cluster.hosts) stores.shop.setFailedCommand('order.place')
   },
   SoukClockJumped: ({ cluster }) => {
     for (const host of cluster.hosts) host.setClock(400 * 86_400_000)
@@ -139,8 +139,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   },
   SoukCartsOnTooFewDisks: leaveAlone,
   SoukHalted: ({ cluster }) => {
-    const command = { v: 1_000, body: { kind: 'of a later version' } }
-    return (cluster.primary as Host).parts.raftDriver.propose(JSON.stringify(command))
+    for (const { parts } of cluster.hosts) parts.raftDriver.halt('a test', { repair: false })
   },
   SoukCatalogWrong: async ({ cluster }) => {
     const host = cluster.host('n1')

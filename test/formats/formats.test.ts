@@ -19,7 +19,7 @@ import { skippedSetting } from '../../http/shop/setup/checklist.ts'
 import { recoveryCodesSetting } from '../../http/shop/setup/recovery.ts'
 import { sampleSetting } from '../../http/shop/setup/sample.ts'
 import { snippetRecords } from '../../http/shop/snippets/schemas.ts'
-import { envelopeSchema } from '../../node/core/log/commands.ts'
+import { entryDataSchema } from '../../node/core/log/entry.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
 import { VoterReads } from '../../node/core/log/reads.ts'
 import { logSchema } from '../../node/core/log/schema.ts'
@@ -151,7 +151,7 @@ describe('formats', () => {
     const bodies = [...application.commands.byKind].map(
       ([kind, { level, body }]) => [kind, { level, body: toJsonSchema(body) }] as const,
     )
-    const shared = toEntries({ '(envelope)': envelopeSchema, '(result)': commandResultSchema })
+    const shared = toEntries({ '(entry)': entryDataSchema, '(result)': commandResultSchema })
     await expectGolden('commands', [...shared, ...bodies])
   })
 
@@ -307,10 +307,18 @@ describe('formats', () => {
             const sql = typeof step === 'string' ? step : step.additive
             const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
             const isAdditive = index === 0 || typeof step !== 'string'
-            return [`${title} ${module} ${index + 1}`, { applicationId, isAdditive, digest }] as const
+            const level = typeof step === 'string' ? undefined : step.level
+            return [`${title} ${module} ${index + 1}`, { applicationId, isAdditive, digest, level }] as const
           }),
         ),
     )
     await expectGolden('migrations', entries)
+  })
+
+  it('changes shop.db only by additive migrations since the log carries rows', () => {
+    // A node migrates at whichever entry it has reached. Any other migration would make the voters differ,
+    // and the entries in a bucket unreadable. So this number never grows.
+    const steps = Object.values(application.layout.schemas.shop.migrations).flat()
+    expect(steps.filter((step) => typeof step === 'string').length).toBe(9999)
   })
 })

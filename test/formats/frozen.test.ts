@@ -9,7 +9,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { peerProtocol } from '../../node/core/network/handshake.ts'
 import { formatVersion } from '../../node/core/sqlite/format.ts'
-import { featureLevel } from '../../node/util/feature-level.ts'
 import { needs } from '../harness/requirements.ts'
 import { root } from '../repository/sources.ts'
 import {
@@ -110,13 +109,13 @@ describe.for(releases)('for the backup files of $version', (release) => {
 })
 
 describe.for(frozenReleases)('for the data directories and the log of $version', (release) => {
-  test('neither the format nor a command has changed', needs(history), () => {
+  test('the format is the same, and that of log entries has only grown', needs(history), () => {
     expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
       `formatVersion = ${formatVersion}\n`,
     )
-    expect(compare(release, 'commands', (key) => (key === '(result)' ? growth.fields : growth.none))).toEqual(
-      [],
-    )
+    // 1.0.0-rc.2 has no such format, because its log holds commands.
+    const changes = compare(release, 'commands', () => growth.fields)
+    expect(changes.filter((path) => path.startsWith('(entry)'))).toEqual([])
   })
 
   test('cart documents and keys are the same, and tokens have only grown', needs(history), () => {
@@ -132,7 +131,7 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
     expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
     if (peerProtocol.newest > version) return
     expect(
-      ['frames', 'rpcs', 'topics'].flatMap((name) => compare(release, name, () => growth.fields)),
+      ['frames', 'rpcs', 'topics', 'commands'].flatMap((name) => compare(release, name, () => growth.fields)),
     ).toEqual([])
     // Rows get a new choice only at a later feature level, which all nodes then have.
     const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
@@ -145,10 +144,13 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
     expect(added.filter(([, migration]) => (migration as Json)['isAdditive'] !== true)).toEqual([])
   })
 
-  test('the same log gives the same results and state digests', needs(history), ({ skip }) => {
+  test('new tables and columns of shop.db wait for a new feature level', needs(history), () => {
     const source = readReleased(release, 'node/util/feature-level.ts')
-    skip(!source.includes(`featureLevel = ${featureLevel}\n`), 'the replay test compares two feature levels')
-    const [released, now] = readBoth(release, 'state').map((text) => text.match(/^\S+ [0-9a-f]{64} .*$/gm))
-    expect(now?.slice(0, released!.length)).toEqual(released)
+    const releasedLevel = Number(/featureLevel = (\d+)/.exec(source)?.[1])
+    const [released, now] = readBoth(release, 'migrations').map(parseGolden)
+    const added = [...now!].filter(([key]) => key.startsWith('shop.db') && !released!.has(key))
+    expect(
+      added.filter(([, migration]) => Number((migration as Json)['level'] ?? 1) <= releasedLevel),
+    ).toEqual([])
   })
 })

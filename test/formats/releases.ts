@@ -26,11 +26,12 @@ export const releases: readonly Release[] = headings.map((heading) => {
 })
 assert(releases.length > 0, 'CHANGELOG.md names no release')
 
-/** The releases whose commands, data directories and log segments are frozen too, newest first. */
+/** The releases whose data directories this tree opens too, newest first. */
 export const frozenReleases = releases.filter(({ version }) => version !== '1.0.0-rc.1')
 
-/** The release that must run in one cluster with this tree, or null while the formats are open. */
-export const compatibleRelease: Release | null = frozenReleases[0] ?? null
+/** The release that must run in one cluster with this tree, or null: no candidate of 1.0.0 does. */
+export const compatibleRelease: Release | null =
+  releases.find(({ version }) => !version.startsWith('1.0.0-')) ?? null
 
 /** Requires the commits of all releases, which a shallow clone lacks. */
 export const history: Requirement = {

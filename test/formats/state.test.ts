@@ -1,6 +1,6 @@
 /**
- * Voters of two releases compare their state digests and their rows, so the same log must produce the same
- * bytes.
+ * Shows the shape of the rows. A changed value is only a changed rule, but the previous release must be able to
+ * read a changed shape, and must compute the same state digest from the same rows.
  */
 
 import { expect, test } from 'vitest'
@@ -59,14 +59,12 @@ const history = [
   { kind: 'state.check', claim: null },
 ]
 
-test('a fixed log produces the same results, rows and state digests', async () => {
+test('fixed commands produce the same results, rows and state digests', async () => {
   const stores = memoryStores()
   const stateMachine = new TestStateMachine(stores.shop)
   const lines = history.map((raw) => {
     // Parsing determines the order of the fields, which is stored and hashed.
-    const parsed = application.commands.parse({ v: 1, id: 'id', atMs: 0, clusterTimeMs: 0, body: raw })
-    if ('reason' in parsed) throw new Error(parsed.reason)
-    const { result } = stateMachine.run(parsed.command.body as CommandBody)
+    const { result } = stateMachine.run(application.commands.parseBody(raw) as CommandBody)
     return `${raw.kind} ${computeStateDigest(stores.shop)} ${JSON.stringify(result)}`
   })
   const connection = stores.connections.shop

@@ -33,6 +33,7 @@ import { drawClusterOptions } from './cluster-options.ts'
 import { attachFaultyBucket } from './faults/bucket-faults.ts'
 import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
 import { Nemesis } from './faults/nemesis.ts'
+import { mixReleases } from './faults/releases.ts'
 import { Scene } from './faults/scene.ts'
 import { restoreTwice } from './faults/second-restore.ts'
 import { Cluster } from './machines/cluster.ts'
@@ -111,6 +112,7 @@ class Simulation {
     if (zones.chance(0.5))
       for (const host of this.cluster.hosts)
         host.nodeConfig = { ...host.nodeConfig, zone: zones.pick(['a', 'b', 'c']) }
+    mixReleases(this.cluster)
     this.invariants = new InvariantChecker(this.cluster)
     this.cluster.observer = this.invariants
     this.client = new Client(this.cluster, random.fork('client'), this.tally)

@@ -44,7 +44,7 @@ export async function quoteWithCode(
   request: Parameters<AppContext['node']['quotes']['quote']>[1],
 ): Promise<CartQuote> {
   const { quotes } = visit.shop.node
-  if (request.discountCode === undefined) return quotes.estimate(cart, request)
+  if (request.discountCode === undefined) return await quotes.quote(cart, request)
   return await limitGuesses(visit, cart.user, () => quotes.quote(cart, request))
 }
 

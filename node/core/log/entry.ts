@@ -1,6 +1,6 @@
 /** The data of a log entry: what one command has written. Every later release must be able to read it. */
 
-import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { constants, crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { InvariantError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
@@ -23,6 +23,8 @@ export const entryDataSchema = z.object({
   /** The position for which the rows were computed. They are wrong at any other. */
   index: z.int(),
   term: z.int(),
+  /** The checksum of the log before this entry, which tells two histories with equal positions apart. */
+  previousChecksum: z.int(),
   /** The id, kind and time of the command. */
   id: z.string(),
   kind: z.string(),
@@ -68,6 +70,11 @@ export function decodeEntry({ index, term, data }: LogEntry): EntryData {
   if (entry.index !== index || entry.term !== term)
     throw new InvariantError(`its rows were computed for entry ${entry.index} of term ${entry.term}`)
   return entry
+}
+
+/** Returns the checksum of the log after an entry's data. It begins with 0, and covers only commands. */
+export function extendChecksum(previousChecksum: number, data: string): number {
+  return crc32(data, previousChecksum)
 }
 
 /** Returns whether storing an entry is enough work for one turn of the event loop. */

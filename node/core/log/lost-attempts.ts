@@ -31,8 +31,10 @@ export class LostAttempts {
 
   /** Returns whether a command must wait instead of going to this primary. */
   isHeld(id: CommandId, primary: Primary): boolean {
-    const last = this.#attempts.peek(id)?.[1]
+    const attempts = this.#attempts.peek(id) ?? []
+    const last = attempts[1]
     if (last === undefined || last.term >= primary.term) return false
-    return !this.#isAlive(last.id) && this.#clock.monotonicMs() - last.atMs < holdMaxMs
+    const isAnyDown = attempts.some((attempt) => !this.#isAlive(attempt.id))
+    return isAnyDown && this.#clock.monotonicMs() - last.atMs < holdMaxMs
   }
 }

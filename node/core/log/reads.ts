@@ -51,6 +51,8 @@ export type QueryOptions = {
    * attempt can begin.
    */
   readonly isReport?: boolean
+  /** Whether the handler predicts a command. The query then goes to the primary, whose rules will decide. */
+  readonly prefersPrimary?: boolean
 }
 
 type VoterQuery = { readonly kind: string }
@@ -127,11 +129,16 @@ export class VoterReads {
     const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs
     return isReport
       ? this.#sendReport(message, isLinearizable, deadlineMs)
-      : this.#sendHedged(message, isLinearizable, deadlineMs)
+      : this.#sendHedged(message, isLinearizable, deadlineMs, options.prefersPrimary === true)
   }
 
   /** An overdue attempt stays open beside the next, so that a slow cluster still serves reads. */
-  async #sendHedged(message: VoterQuery, isLinearizable: boolean, deadlineMs: number): Promise<unknown> {
+  async #sendHedged(
+    message: VoterQuery,
+    isLinearizable: boolean,
+    deadlineMs: number,
+    prefersPrimary: boolean,
+  ): Promise<unknown> {
     const { clock, selfId } = this.#options
     const hedge = new Hedge(clock)
     const sendTo = (voter: MemberId | null, timeoutMs: number) => {
@@ -145,7 +152,8 @@ export class VoterReads {
       const options = { isLinearizable, timeoutMs, isReport: false }
       return hedge.addRemote(this.#queryAt(voter, message, options), overdueMs)
     }
-    for (let attempt = 0; ; attempt += 1) {
+    // The odd attempts go to the primary.
+    for (let attempt = prefersPrimary ? 1 : 0; ; attempt += 1) {
       const timeoutMs = Math.min(deadlineMs - clock.monotonicMs(), queryTimeoutMs)
       if (timeoutMs <= 0) throw notServed(hedge.lastError)
       const response =
@@ -211,7 +219,11 @@ export class VoterReads {
     return candidates[(start + attempt) % candidates.length] ?? null
   }
 
-  async #queryAt(voter: MemberId, message: VoterQuery, options: Required<QueryOptions>) {
+  async #queryAt(
+    voter: MemberId,
+    message: VoterQuery,
+    options: Required<Omit<QueryOptions, 'prefersPrimary'>>,
+  ) {
     const { isLinearizable, timeoutMs, isReport } = options
     const request = { query: message, isLinearizable }
     const sent = this.#options.rpc.request(voter, voterQueryRpc, request, {

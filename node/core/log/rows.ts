@@ -71,6 +71,15 @@ export class LogRows {
     this.meta.set('applied', { index, term, config })
   }
 
+  /** Returns the checksum of the applied entries. See `extendChecksum`. */
+  logChecksum(): number {
+    return this.meta.get('log_checksum', 0)
+  }
+
+  setLogChecksum(checksum: number): void {
+    this.meta.set('log_checksum', checksum)
+  }
+
   /**
    * Returns the index and time of the last applied command that was not the cluster's own housekeeping, or
    * zeros.
@@ -116,6 +125,7 @@ export class LogRows {
 
   clearApplied(): void {
     this.meta.delete('applied')
+    this.meta.delete('log_checksum')
   }
 
   /**

@@ -19,6 +19,8 @@ import { describeMove } from '../sqlite/format.ts'
 export const peerProtocol = { oldest: 17, newest: 17 } as const
 /** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
 const firstCandidateProtocol = 14
+/** The version of 1.0.0-rc.2, whose log carries commands instead of rows. */
+const secondCandidateProtocol = 16
 /** The most clusters that a fencing record names. */
 export const replacedClustersMax = 50
 
@@ -121,6 +123,12 @@ export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to
       'conflict',
       "the peer runs 1.0.0-rc.1, which can't be in one cluster with this release. " +
         describeMove('run all its nodes'),
+    )
+  if (newest === secondCandidateProtocol)
+    throw new SoukError(
+      'conflict',
+      "the peer runs 1.0.0-rc.2, which can't be in one cluster with this release. " +
+        `Stop all nodes, install this release on each, and start them. ${seePage('upgrade-from-rc2')}`,
     )
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
     throw new SoukError(

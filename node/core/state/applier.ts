@@ -1,10 +1,11 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
+import { InvariantError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { finalizeUpgrade, membersChanged } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
 import type { AppliedEntry, StateMachine } from '../log/commands.ts'
-import { decodeEntry, isLargeEntry, readChangeset, type EntryData } from '../log/entry.ts'
+import { decodeEntry, extendChecksum, isLargeEntry, readChangeset, type EntryData } from '../log/entry.ts'
 import { findLevelRefusal } from '../log/feature-level.ts'
 import type { AppliedState } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
@@ -98,18 +99,15 @@ export class Applier implements StateMachine {
       if (isStorageFailure(error)) throw error
       // Halve the batch, to get as far as the entry that fails.
       if (entries.length > 1) return this.applyNext(from + Math.floor(entries.length / 2) - 1)
-      this.#halted = `log entry ${from} can't be stored on this node (${(error as Error).message})`
+      this.#halted = `log entry ${from} can't be stored (${(error as Error).message})`
       this.failed.emit(this.#halted)
       return []
     }
   }
 
   /** Applies the log through `index` at once, as a restore or a recovery does. It ends early if it halts. */
-  replay(index: LogIndex): AppliedEntry[] {
-    const applied: AppliedEntry[] = []
-    for (let batch = this.applyNext(index); batch.length > 0; batch = this.applyNext(index))
-      applied.push(...batch)
-    return applied
+  replay(index: LogIndex): void {
+    while (this.applyNext(index).length > 0) continue
   }
 
   /**
@@ -120,12 +118,18 @@ export class Applier implements StateMachine {
     const { shop } = this.#options
     const storeAll = (): AppliedEntry[] => {
       const { version } = shop.versions.current()
-      const done = parsed.map(({ entry: { index, term }, data }) => {
+      let checksum = shop.logChecksum()
+      const done = parsed.map(({ entry, data }) => {
+        const { index, term } = entry
         if (data === null) return { index, term }
+        if (data.previousChecksum !== checksum)
+          throw new InvariantError('its rows were computed on another history')
+        checksum = extendChecksum(checksum, entry.data)
         shop.changesets.store(readChangeset(data))
         return { index, term, effect: recordStateDigest(shop, data) ?? data.effect }
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
+      shop.setLogChecksum(checksum)
       shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
       const change = parsed.findLast(({ data }) => data !== null && data.isHousekeeping !== true)?.data
       if (change) shop.setLastChange(change.index, change.atMs)

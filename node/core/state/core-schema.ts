@@ -33,6 +33,7 @@ export const coreStorage: StorageDefinition = {
     cluster_time_ms: { scope: 'every-node', scrub: false },
     calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
+    log_checksum: { scope: 'voters', backup: false, scrub: false },
     replay_barrier: { scope: 'voters', backup: false, scrub: false },
     last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },

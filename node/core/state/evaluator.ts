@@ -5,7 +5,14 @@ import { isSoukError } from '../../util/errors.ts'
 import { isRandomCommandId } from '../../util/ids.ts'
 import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/commands.ts'
 import type { Command, CommandEvaluator, CommandRequest, Evaluation, LogView } from '../log/commands.ts'
-import { decodeEntry, encodeEntry, isLargeEntry, readChangeset, type EntryData } from '../log/entry.ts'
+import {
+  decodeEntry,
+  encodeEntry,
+  extendChecksum,
+  isLargeEntry,
+  readChangeset,
+  type EntryData,
+} from '../log/entry.ts'
 import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogPosition } from '../log/pending.ts'
 import { isStorageFailure } from '../sqlite/connection.ts'
@@ -49,12 +56,14 @@ export class Evaluator implements CommandEvaluator {
       const unapplied = this.readUnapplied(log)
       if (unapplied === null) return []
       changesets.tentatively(() => {
-        for (const entry of unapplied) changesets.store(readChangeset(entry))
+        for (const entry of unapplied.entries) changesets.store(readChangeset(entry))
+        let previousChecksum = unapplied.checksum
         let length = 0
         for (running of requests) {
-          const position = { index: log.lastIndex + evaluations.length + 1, term: log.term }
+          const position = { index: log.lastIndex + evaluations.length + 1, term: log.term, previousChecksum }
           const { isLarge, ...evaluation } = this.#evaluateOne(running, position)
           evaluations.push(evaluation)
+          previousChecksum = extendChecksum(previousChecksum, evaluation.data)
           length += evaluation.data.length
           if (isLarge || length >= batchLengthMax) break
         }
@@ -71,18 +80,24 @@ export class Evaluator implements CommandEvaluator {
     return evaluations
   }
 
-  /** Returns the entries that lead from `shop.db` to the end of the log, or null if they are too large. */
-  readUnapplied(log: LogView): EntryData[] | null {
-    const appliedIndex = this.#options.shop.applied().index
-    if (appliedIndex === log.lastIndex) return []
+  /**
+   * Returns the entries that lead from `shop.db` to the end of the log, and the checksum there. Returns null
+   * if they are too large.
+   */
+  readUnapplied(log: LogView): { entries: EntryData[]; checksum: number } | null {
+    const { shop } = this.#options
+    const appliedIndex = shop.applied().index
+    if (appliedIndex === log.lastIndex) return { entries: [], checksum: shop.logChecksum() }
     const entries = log.entries(appliedIndex + 1, log.lastIndex, unappliedLengthMax)
     if (appliedIndex + entries.length !== log.lastIndex) return null
     if (entries[0]!.data.length > unappliedLengthMax) return null
-    const decoded = entries.filter(({ kind }) => kind === 'command').map(decodeEntry)
-    return decoded.some(isLargeEntry) ? null : decoded
+    const commands = entries.filter(({ kind }) => kind === 'command')
+    const decoded = commands.map(decodeEntry)
+    const checksum = commands.reduce((before, { data }) => extendChecksum(before, data), shop.logChecksum())
+    return decoded.some(isLargeEntry) ? null : { entries: decoded, checksum }
   }
 
-  #evaluateOne(request: CommandRequest, position: LogPosition) {
+  #evaluateOne(request: CommandRequest, position: LogPosition & { previousChecksum: number }) {
     const { commands, crashGuard, shop } = this.#options
     const { command } = request
     const hasFailed = this.#errors.has(request)

@@ -18,7 +18,7 @@ import {
   createStores,
   readClusterId,
   readStaleReason,
-  withLevelCheck,
+  withReleaseCheck,
   type Stores,
   type StoreHandles,
 } from './databases.ts'
@@ -37,10 +37,17 @@ export function openForRecovery<Modules extends readonly Module[]>(
   application: Application<Modules>,
   directory: string,
 ) {
-  const storage = new DirectoryStorage(withLevelCheck(application), directory, 'recover')
+  let log: Connection
+  const storage = new DirectoryStorage(
+    withReleaseCheck(application, () => log),
+    directory,
+    'recover',
+  )
   const open = (name: StoreName): Connection => {
-    if (storage.has(name)) return storage.open(name)
-    throw new StorageError(directory, `${name}.db is missing; recover another node`)
+    if (!storage.has(name)) throw new StorageError(directory, `${name}.db is missing; recover another node`)
+    const connection = storage.open(name)
+    if (name === 'log') log = connection
+    return connection
   }
   return connect(storage, open, (connections) => {
     const stores = createStores(application, storage, connections, null)

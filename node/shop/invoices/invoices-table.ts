@@ -246,6 +246,22 @@ export class InvoiceTable {
   }
 
   /**
+   * Gives the documents after a row id the next numbers of this timeline, and returns those by the old ones.
+   * The caller replaces the numbers in the documents' JSON.
+   */
+  moveToTimeline(afterId: number): Map<string, string> {
+    const sql = 'SELECT number, kind FROM invoices WHERE id > ? ORDER BY id'
+    const moveSql = 'UPDATE invoices SET number = ?, series = ?, sequence = ? WHERE number = ?'
+    const numbers = new Map<string, string>()
+    for (const { number, kind } of this.#connection.all<Pick<Invoice, 'number' | 'kind'>>(sql, afterId)) {
+      const next = this.#findNext(kind === 'invoice' ? 'invoices' : 'creditNotes')
+      this.#connection.run(moveSql, next.number, next.series, next.sequence, number)
+      numbers.set(number, next.number)
+    }
+    return numbers
+  }
+
+  /**
    * Erases the buyer of an order's documents. Name and address stay until `deleteExpiredBuyers`, unless no
    * retention is set.
    */

@@ -175,13 +175,13 @@ export const ordersModule = defineModule({
     orders_refunded_total: 'Order refunds that this node applied.',
     orders_pending_total: 'Orders accepted with status 202.',
   },
-  create: (core, { carts }) => {
+  create: (core, { carts, quotes }) => {
     const { outbox } = core.stores.local
     core.metrics.collect(({ gauge }) =>
       gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),
     )
     return {
-      orders: new OrderService(core, carts),
+      orders: new OrderService(core, carts, quotes),
       review: new ReviewService(core),
       balances: new BalanceService(core),
     }

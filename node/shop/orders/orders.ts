@@ -9,6 +9,7 @@ import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartService } from '../carts/carts.ts'
 import type { Change } from '../carts/store.ts'
+import type { QuoteService } from '../quotes/quotes.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
 import { expireUnpaidOrders, issueHeldInvoices } from './changes/expiry.ts'
 import {
@@ -91,6 +92,7 @@ const refusalTimeoutMs = 2_000
 export class OrderService {
   readonly #context: OrderContext
   readonly #carts: CartService
+  readonly #quotes: QuoteService
   readonly #outbox: Outbox
   readonly #reads: OrderReads
   readonly #callPlace
@@ -99,7 +101,8 @@ export class OrderService {
   readonly #subscriptions: OrderSubscriptions
   readonly #notifiedRevisions = new LruMap<OrderId, number>(notifiedOrdersMax)
 
-  constructor(context: OrderContext, carts: CartService) {
+  constructor(context: OrderContext, carts: CartService, quotes: QuoteService) {
+    this.#quotes = quotes
     this.#context = context
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
@@ -133,9 +136,15 @@ export class OrderService {
           ? stored
           : { ...getOrderAtRevision(stored, revision), ...pickPersonalData(stored) }
       this.#count(order)
+      this.#checkQuote(order)
       this.#outbox.applied(order)
       this.#notify(order)
     }
+  }
+
+  #checkQuote({ user, reason }: OrderRecord): void {
+    if (reason === 'total-changed' || reason === 'not-shippable' || reason === 'discount-invalid')
+      this.#quotes.noteRefusal(user)
   }
 
   #count(order: OrderRecord): void {
@@ -181,11 +190,14 @@ export class OrderService {
    */
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const { nodeConfig, shop } = this.#context
-    const call = (routed: RoutedOrderRequest): Promise<PlaceOrderResult> =>
-      this.#callPlace(
+    const call = async (routed: RoutedOrderRequest): Promise<PlaceOrderResult> => {
+      const result = await this.#callPlace(
         { user, request: routed },
         { kind: 'keyed', workMs: nodeConfig.orderWaitMs, fencingCode: 'out-of-stock' },
       )
+      this.#checkQuote(result.order)
+      return result
+    }
     try {
       return await call({ ...request, availabilityIndex: shop.availability.newestIndex() })
     } catch (error) {

@@ -1,7 +1,10 @@
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
+import { hourMs } from '../../util/durations.ts'
+import { ignoreExpected } from '../../util/errors.ts'
 import { requireValid } from '../../util/field-errors.ts'
-import type { VariantId } from '../../util/ids.ts'
+import type { UserId, VariantId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
 import { trackReads } from '../../util/read-set.ts'
 import type { CartView } from '../carts/cart.ts'
 import { withShownTotal } from '../carts/pricing.ts'
@@ -14,13 +17,14 @@ import type { SettingsService } from '../settings/settings.ts'
 import { findBestQuote, listAutomatic, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { configureCheckout } from './commands.ts'
+import { quoteQuery } from './messages.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
-export type QuoteRequest = Omit<QuoteChoices, 'discount'> & {
+export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'ownShipping'> & {
   readonly discountCode?: string | undefined
 }
 
@@ -39,6 +43,10 @@ export type CartQuote = QuoteResult & {
 /** Returns whether a payment method can take a total in minor units. */
 type PayableCheck = (purchase: { total: number; requiresShipping: boolean }) => boolean
 
+/** After this time without the primary's quote, the shopper gets this node's. */
+const primaryTimeoutMs = 500
+const refusedUsersMax = 10_000
+
 const homeTaxes = new WeakMap<TaxRules, DestinationTax>()
 
 /** Prices carts from this node's catalog and settings, and changes the settings. */
@@ -51,6 +59,8 @@ export class QuoteService {
     read: () => this.#context.shop.pricing.settings(),
     fingerprint: ({ revision }) => revision,
   })
+  /** The monotonic time at which the primary last disagreed with a shopper's quote. */
+  readonly #refusedAtMs = new LruMap<UserId, number>(refusedUsersMax)
   #isPayable: PayableCheck = () => true
 
   constructor(context: Core<BestQuoteRows>, settings: SettingsService, discounts: DiscountService) {
@@ -58,6 +68,7 @@ export class QuoteService {
     this.#settings = settings
     this.#discounts = discounts
     startScheduledRates(context)
+    context.log.handleQuery(quoteQuery, ({ cart, ...request }) => this.#quoteLocally(cart, request))
   }
 
   /** Sets the check that keeps an automatic discount from leaving a total that nobody can pay. */
@@ -157,10 +168,36 @@ export class QuoteService {
   }
 
   /**
-   * Prices a cart. An automatic discount replaces a valid code if it gives a lower total.
+   * Prices a cart as the primary will. An automatic discount replaces a valid code if it gives a lower total.
    * @throws `no-primary` if there is a code and no voter responds
    */
-  async quote(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<CartQuote> {
+  async quote(cart: CartView, request: QuoteRequest): Promise<CartQuote> {
+    if (!this.#mayDifferFromPrimary(cart.user)) return await this.#quoteLocally(cart, request)
+    const options = { prefersPrimary: true, isLinearizable: false, timeoutMs: primaryTimeoutMs }
+    const quoted = await this.#context.log
+      .query(quoteQuery, { cart, ...request }, options)
+      .catch(ignoreExpected)
+    return quoted ?? (await this.#quoteLocally(cart, request))
+  }
+
+  /**
+   * Notes that the primary has refused a shopper's total, shipping or code. It may have other rules under the
+   * same version, as after a hotfix, so it makes that shopper's quotes for an hour.
+   */
+  noteRefusal(user: UserId): void {
+    this.#refusedAtMs.set(user, this.#context.clock.monotonicMs())
+  }
+
+  /** With other rules, this node would show the same wrong total after every refusal. */
+  #mayDifferFromPrimary(user: UserId): boolean {
+    const { clock, log, members, release, selfId } = this.#context
+    const primary = log.primary()?.id ?? selfId
+    if (primary === selfId) return false
+    const sinceRefusalMs = clock.monotonicMs() - (this.#refusedAtMs.peek(user) ?? -Infinity)
+    return members.get(primary)?.release !== release || sinceRefusalMs < hourMs
+  }
+
+  async #quoteLocally(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<CartQuote> {
     if (discountCode === undefined) return this.estimate(cart, choices)
     const found = await this.#discounts.check(discountCode, cart.total, cart.user)
     if ('reason' in found) return this.#price(cart, choices, undefined, found)

@@ -56,7 +56,7 @@ export class StaffOrderService {
    * @throws `not-found` for an unknown order, `no-primary`
    */
   async preview(draft: Draft): Promise<Preview> {
-    const preview = await this.#log.query(previewQuery, draft)
+    const preview = await this.#log.query(previewQuery, draft, { prefersPrimary: true })
     if (preview === null) throw new SoukError('not-found', 'there is no such order')
     return preview
   }

@@ -7,17 +7,16 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { prepareStores } from '../../../node/core/cluster/joining/crash-recovery.ts'
 import { skipAhead } from '../../../node/core/cluster/timelines/timeline.ts'
-import type { LogEntry } from '../../../node/core/raft/types.ts'
-import { Applier } from '../../../node/core/state/applier.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../node/core/state/recovery.ts'
 import { application } from '../../../node/modules.ts'
 import { skipOrderNumbers } from '../../../node/ops/backup/fork.ts'
 import { runRecovery, type RecoveryStores } from '../../../node/process/recover.ts'
+import { initialCheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Logger, Random } from '../../../node/util/clock.ts'
 import { StorageError, isSoukError } from '../../../node/util/errors.ts'
-import type { ClusterId, CommandId, MemberId } from '../../../node/util/ids.ts'
-import { Metrics } from '../../../node/util/metrics.ts'
+import type { ClusterId, MemberId } from '../../../node/util/ids.ts'
+import { appendCommands, applyLog } from '../../fixtures/log-entries.ts'
 import {
   clusterId,
   intent,
@@ -65,26 +64,14 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
   const { log, shop, local } = stores
   const self = log.identity().memberId
   log.resetTo(0, 0, { voters: [self], learners: [] })
-  const append: LogEntry[] = bodies(self).map((body, place) => ({
-    index: place + 1,
-    term: 3,
-    kind: 'command',
-    data: JSON.stringify({
-      v: 1,
-      id: `c${place}` as CommandId,
-      atMs: 1_000 + place,
-      clusterTimeMs: 1_000 + place,
-      body,
-    }),
-  }))
-  log.persist({ hardState: { term: 4, vote: 'idn2' as MemberId }, truncateFrom: null, append })
+  appendCommands(stores, bodies(self), 3)
+  log.persist({ hardState: { term: 4, vote: 'idn2' as MemberId }, truncateFrom: null, append: [] })
   log.saveIncarnations(
     false,
     new Map([['idn2' as MemberId, { ...log.incarnation(), lastTerm: 3, lastIndex: 6 }]]),
   )
   shop.setReplicationMode('log')
-  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
-  while (applier.applied.index < applied) applier.applyNext(applied)
+  applyLog(stores, applied)
   shop.setReplicationMode(feed)
   fillLocal(local)
   local.sales.setWatermark(heardIndex)
@@ -228,13 +215,11 @@ describe('a voter that survived', () => {
   test('keeps a product change whose If-Match names the version of another, unapplied entry', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
-    const append = [1, 2].map((ifMatch): LogEntry => {
+    const edits = [1, 2].map((ifMatch) => {
       const changes = [{ ...replace('lamp', { title: `Lamp ${ifMatch + 1}` }), ifMatch }]
-      const body = { kind: 'catalog.write', changes, by: 'test' }
-      const data = JSON.stringify({ v: 1, id: `edit${ifMatch}`, atMs: 2_000, clusterTimeMs: 2_000, body })
-      return { index: 6 + ifMatch, term: 3, kind: 'command', data }
+      return { kind: 'catalog.write', changes, by: 'test' }
     })
-    before.log.persist({ hardState: null, truncateFrom: null, append })
+    appendCommands(before, edits, 3)
     before.close()
     await attempt(directory, confirmation)
     const after = openStores(directory, options())
@@ -242,28 +227,30 @@ describe('a voter that survived', () => {
     after.close()
   })
 
-  test.for([
-    { known: 'committed', term: 4 },
-    { known: 'possibly uncommitted', term: 3 },
-  ])('skips and reports a $known entry that fails, and renumbers the orders after it', async ({ term }) => {
+  test('moves the invoices and events of entries that may be uncommitted into its own ranges', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
-    const applied = before.shop.applied()
-    const voters = [before.log.identity().memberId, 'idn2', 'idn3'] as MemberId[]
-    before.shop.transaction(() => before.shop.setApplied({ ...applied, config: { voters, learners: [] } }))
-    const order = before.log.entries(6, 6, Infinity)[0]!
-    const body = { kind: 'catalog.write', changes: 'malformed', by: 'test' }
-    const data = JSON.stringify({ v: 1, id: 'bad', atMs: 1_005, clusterTimeMs: 1_005, body })
-    const append = [
-      { ...order, term, data },
-      { ...order, term, index: 7 },
+    const forkEvent = before.shop.events.newest()
+    const seller = { name: 'Shop', address: 'Street 1', taxId: 'DE1', note: '' }
+    const more: CommandBody[] = [
+      { kind: 'checkout.configure', settings: { ...initialCheckoutSettings, country: 'DE', seller } },
+      { kind: 'order.transition', order: orderId(2), to: 'paid', by: 'shop', reference: 'payment' },
     ]
-    before.log.persist({ hardState: null, truncateFrom: 6, append })
+    expect(appendCommands(before, more, 3).at(-1)!.data).toContain('INV-000001')
     before.close()
-    const said = await attempt(directory, confirmation)
-    expect(said.includes('are not known to be committed')).toBe(term === 3)
-    expect(said).toContain('Log entry 6 (catalog.write) fails, and was skipped. Its change is lost.')
-    expect(readState(directory).orders).toEqual(whole.orders)
+    expect(await attempt(directory, confirmation)).toContain(`Order S-000002 is now ${newNumber}.`)
+
+    const { shop, connections, close } = openStores(directory, options())
+    const { number } = shop.invoices.listHeads(orderId(2))[0]!
+    expect(number).toMatch(/^INV-0707\d+-000001$/)
+    expect(shop.invoices.get(number)).toMatchObject({ number, orderNumber: newNumber, total: 1_000 })
+    const [restored, ...later] = shop.events.after(forkEvent, 100)
+    expect(restored?.type).toBe('shop.restored')
+    expect(later.map(({ subject }) => subject)).toContain(number)
+    const tables = Object.keys(application.layout.tables)
+    const rows = JSON.stringify(tables.map((table) => connections.shop.all(`SELECT * FROM ${table}`)))
+    expect(rows).not.toMatch(/S-000002|INV-000001/)
+    close()
   })
 
   test('starts its log after every index it has seen, and reports what is certainly missing', async () => {

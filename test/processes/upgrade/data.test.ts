@@ -5,13 +5,16 @@
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import { closing } from '../../../node/util/closing.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { exchange, readRecording, type ApiRequest, type Exchange } from '../../formats/backups/exchanges.ts'
-import { frozenReleases, history, installRelease, releases } from '../../formats/releases.ts'
+import { frozenReleases, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { root } from '../../repository/sources.ts'
+import { addSampleProducts, waitForConvergence } from '../cluster-state.ts'
 
 async function sendAll(cluster: TestCluster, requests: readonly ApiRequest[]): Promise<Exchange[]> {
   const send = (path: string, init: RequestInit) => fetch(cluster.url('n1', path), init)
@@ -19,11 +22,6 @@ async function sendAll(cluster: TestCluster, requests: readonly ApiRequest[]): P
   for (const request of requests) exchanges.push(await exchange(send, request, cluster.adminToken()))
   return exchanges
 }
-
-// Vitest fails a file that has no test.
-test.runIf(frozenReleases.length === 0)('only 1.0.0-rc.1 has not frozen its data directory', () => {
-  expect(releases).toMatchObject([{ version: '1.0.0-rc.1' }])
-})
 
 test.for(frozenReleases)('the data directory of $version is read', needs(history), async (release) => {
   const old = installRelease(release)
@@ -49,12 +47,58 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
       ({ route }) => route.startsWith('GET') && !/remote-images|webhooks|audit-log|keys/.test(route),
     )
     const seen = await sendAll(cluster, reads)
-    // A killed node leaves its write-ahead logs, and entries that the next release applies again.
+    // A killed node leaves its write-ahead logs.
     await cluster.crash('n1')
 
     cluster.release = root
     await cluster.command('up', '1')
     expect(await sendAll(cluster, reads)).toMatchObject(seen)
     expect(cluster.log('n1')).not.toMatch(/is invalid here|diverged|is damaged/)
+  })
+})
+
+function readLastIndex(cluster: TestCluster, node: string): unknown {
+  using log = closing(new Database(join(cluster.directory, node, 'log.db'), { readonly: true }))
+  return log.prepare('SELECT max("index") FROM entries').pluck().get()
+}
+
+test('a stopped cluster of 1.0.0-rc.2 starts, unless an entry needs its rules', needs(history), async () => {
+  const old = installRelease(frozenReleases.at(-1)!)
+  const nodes = ['n1', 'n2', 'n3']
+  await withCluster({ nodes: 3, release: old }, async (cluster) => {
+    const primary = (await cluster.status()).primary!
+    const [behind, other] = nodes.filter((node) => node !== primary) as [string, string]
+    const lastIndex = readLastIndex(cluster, primary)
+    await Promise.all([cluster.pause(behind), cluster.pause(other)])
+    const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json' }
+    const request = { method: 'POST', headers, body: JSON.stringify({ path: '/unapplied', target: '/' }) }
+    const lost = Promise.allSettled([fetch(cluster.url(primary, '/api/admin/redirects'), request)])
+    await until('the entry is appended', async () => readLastIndex(cluster, primary) !== lastIndex)
+    await Promise.all([...nodes.map((node) => cluster.crash(node)), lost])
+    cluster.release = root
+    expect(await cluster.run('start', primary)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('1.0.0-rc.2 has not applied log entry'),
+    })
+
+    cluster.release = old
+    await cluster.command('up', '3')
+    await waitForConvergence(cluster, nodes)
+    // This node lacks entries that only the old rules can apply, so it needs a snapshot.
+    await cluster.command('stop', behind)
+    expect(
+      (
+        await fetch(cluster.url(other, '/api/admin/redirects'), {
+          ...request,
+          body: '{"path":"/a","target":"/"}',
+        })
+      ).status,
+    ).toBe(201)
+    await cluster.command('down')
+    cluster.release = root
+    await cluster.command('up', '3')
+    await addSampleProducts(cluster, nodes)
+    expect((await fetch(cluster.url(behind, '/a'), { redirect: 'manual' })).status).toBe(301)
+    for (const node of nodes) expect(cluster.log(node)).not.toMatch(/can't be stored|differs from/)
   })
 })

@@ -53,7 +53,7 @@ const memosModule = defineModule({
   migrations: {
     shop: [
       'CREATE TABLE memos (id INTEGER PRIMARY KEY)',
-      { additive: 'ALTER TABLE memos ADD COLUMN is_pinned INTEGER' },
+      { level: nextLevel, additive: 'ALTER TABLE memos ADD COLUMN is_pinned INTEGER' },
     ].slice(0, version),
   },
   rows: ({ connection }): Rows => ({ memos: connection }),

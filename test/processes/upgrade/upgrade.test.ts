@@ -1,6 +1,6 @@
 /**
- * A rolling upgrade to a release with a changed rule, a rollback, the switch, and a restore across it, all
- * while shoppers keep ordering. It starts from the newest frozen release, or from this tree while there is
+ * A rolling upgrade to a release with a new column, a rollback, the switch, and a restore across it, all
+ * while shoppers keep ordering. It starts from the newest compatible release, or from this tree while there is
  * none.
  */
 
@@ -10,7 +10,6 @@ import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { listBucket } from '../../../node/ops/backup/bucket/keys.ts'
 import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
@@ -46,7 +45,7 @@ function souk(cluster: TestCluster, ...args: string[]) {
 }
 
 test(
-  'a rule changes for all voters at once, and until then they can go back',
+  'all voters begin to use a new column at once, and until then they can go back',
   needs(history, s3Program('rclone')),
   async () => {
     const sockets = temporaryDirectory()
@@ -138,12 +137,9 @@ test(
       await waitForConvergence(cluster, nodes)
       for (const node of nodes) {
         expect((await fetchOrders(cluster, node)).size).toBe(orders)
-        expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ|can’t be applied/)
+        expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ|can't be stored/)
       }
 
-      const bucket = server.open('shop')
-      const listFullBackups = async () => (await listBucket(bucket)).timelines[0]!.full
-      await until('a full backup follows the switch', async () => (await listFullBackups()).length > 1)
       await until('the bucket has every change', async () => (await fetchStatus(cluster)).backup?.lagMs === 0)
       await Promise.all(nodes.map((node) => cluster.crash(node)))
       install(1)
@@ -152,14 +148,12 @@ test(
         stderr: expect.stringContaining('newer than this release'),
       })
 
-      // Without the later full backups, the restore replays the log under both rules.
-      for (const { key } of (await listFullBackups()).slice(1)) await bucket.delete(key)
       for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
       const restore = () =>
         souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--take-over', '--data', join(cluster.directory, 'n1'))
       expect(await restore()).toMatchObject({
         code: 1,
-        stderr: expect.stringMatching(/does not have the rules .* restore with Souk/),
+        stderr: expect.stringContaining('newer than this release'),
       })
       install(2)
       expect(await restore()).toMatchObject({ code: 0 })

@@ -10,6 +10,7 @@ import type { Cluster, Observer } from '../machines/cluster.ts'
 import type { LogWrite } from '../machines/disk.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
 import { findExcess } from './book-checks.ts'
+import { findWrongRead } from './row-checks.ts'
 
 type HostState = {
   /** The term and vote as last written. */
@@ -178,6 +179,9 @@ export class InvariantChecker implements Observer {
       this.#checkMatching(host, log.get(entry.index - 1)?.term ?? null, entry)
       log.set(entry.index, entry)
     }
+    // A primary has just run the commands of these entries, and a secondary has stored those before.
+    const wrong = host.incarnation && append.length > 0 ? findWrongRead(host.incarnation) : null
+    if (wrong !== null) this.#cluster.violation(`P26: at ${host.name}, ${wrong}`)
   }
 
   logFlushed(host: Host): void {

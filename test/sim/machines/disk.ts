@@ -258,6 +258,16 @@ export class FaultyDisk {
     connection.run = statement(connection.run.bind(connection) as Statement)
     connection.one = statement(connection.one.bind(connection) as Statement)
     connection.all = statement(connection.all.bind(connection) as Statement)
+    const rolledBack = connection.rolledBack.bind(connection)
+    // Nothing of it reaches the disk, so no fault can hit it.
+    connection.rolledBack = (work) => {
+      this.#depth += 1
+      try {
+        rolledBack(work)
+      } finally {
+        this.#depth -= 1
+      }
+    }
     const flush = connection.flush.bind(connection)
     connection.flush = () => {
       this.#write(name, flush)

@@ -140,6 +140,8 @@ export class Host {
   > = {}
   /** The version that it reports, from the next start on. */
   release = '1.0.0'
+  /** Turns a process into another release before it starts, by changing its rules. */
+  install: ((stores: OpenedStores) => void) | null = null
   /** The CPU load that it reports. */
   loadPercent = 5
   #disks = 1
@@ -208,6 +210,7 @@ export class Host {
       this.#failed(clock, error),
     )
     const stores = this.#open(createIncarnationId(processRandom.fork('id').bytes(16)))
+    this.install?.(stores)
     const hooks = {
       ...events,
       killed: (how: { dark: boolean }) => this.kill(how),

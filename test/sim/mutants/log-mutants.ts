@@ -6,8 +6,11 @@ import { productionLimits } from '../../../node/core/log/limits.ts'
 import { VoterReads } from '../../../node/core/log/reads.ts'
 import { LogRows } from '../../../node/core/log/rows.ts'
 import { LogStore } from '../../../node/core/log/store.ts'
+import { Connection } from '../../../node/core/sqlite/connection.ts'
+import { Evaluator } from '../../../node/core/state/evaluator.ts'
+import { checkCatalogRows } from '../checkers/catalog-checks.ts'
 import { mutate } from './mutations.ts'
-import { powerCuts, variant, type Mutant, type Scenario } from './simulation.ts'
+import { otherVariant, powerCuts, variant, type Mutant, type Scenario } from './simulation.ts'
 
 /** A node wins an election, which takes its own vote, and then restarts. */
 const restartAfterElection: Scenario = {
@@ -65,8 +68,55 @@ const readAtStaleVoter: Scenario = {
   },
 }
 
-/** Mutants that break durability, the lease, or linearizable reads (P1, P2). */
+/** The primary runs a command while the entry before it is not committed. */
+const overlappingBatches: Scenario = {
+  async run(simulation) {
+    const { cluster, primary, shop } = simulation
+    const { raft } = primary.parts.raftDriver
+    simulation.isolate(primary)
+    const changes: Promise<unknown>[] = []
+    for (const changed of [variant, otherVariant]) {
+      const { lastIndex } = raft
+      changes.push(shop.reprice(changed))
+      await simulation.until('the change is appended', () => raft.lastIndex > lastIndex)
+    }
+    cluster.network.heal()
+    await simulation.finish(Promise.all(changes))
+    checkCatalogRows(cluster)
+  },
+}
+
+/** Mutants that break durability, the lease, linearizable reads, or the rows of entries (P1, P2, P26). */
 export const logMutants: readonly Mutant[] = [
+  {
+    name: 'rows are computed on an old state',
+    scenario: overlappingBatches,
+    violation: /P7: (version \d+ at n\d has another digest|the rows of n\d are not those of version)/,
+    apply: () =>
+      mutate(Evaluator.prototype, 'readUnapplied', (readUnapplied, log) => {
+        const unapplied = readUnapplied(log)
+        const isCatalog = unapplied?.entries.some(({ kind }) => kind === 'catalog.write') === true
+        return isCatalog ? { ...unapplied, entries: [] } : unapplied
+      }),
+  },
+  {
+    name: 'the primary keeps the rows of a command before its entry is committed',
+    scenario: overlappingBatches,
+    violation: /P26: at n\d, a read shows entry \d+, which is not applied/,
+    apply: () =>
+      mutate(Connection.prototype, 'rolledBack', function (_rolledBack, work) {
+        this.transaction(work)
+      }),
+  },
+  {
+    name: 'a cache keeps a row that was rolled back',
+    scenario: overlappingBatches,
+    violation: /P26: at n\d, the cache of catalog differs from the rows/,
+    apply: () =>
+      mutate(Connection.prototype, 'invalidateRows', function (invalidateRows, table, keys) {
+        invalidateRows(table, this.database.inTransaction ? keys : keys.filter(([key]) => key !== 'catalog'))
+      }),
+  },
   {
     name: 'the vote is not persisted',
     scenario: restartAfterElection,

@@ -16,6 +16,7 @@ import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import type { LogIndex } from '../../../util/ids.ts'
+import { seePage } from '../../../util/pages.ts'
 
 const lengthSizeBytes = 4
 const blockSizeBytesMax = 64 * 1024 * 1024
@@ -77,6 +78,14 @@ export function decodeSegment(object: Uint8Array): z.infer<typeof entrySchema>[]
         describeMove('restore the bucket and start the node'),
     )
   return [...decodeObject(object, entrySchema)]
+}
+
+/** Returns why an entry that `needsOldRules` can't be restored, and what to do instead. */
+export function describeOldSegment(index: LogIndex): string {
+  return (
+    `log entry ${index} in this bucket was written by 1.0.0-rc.2, and only that release can apply it. ` +
+    `${seePage('upgrade-from-rc2')} Restore the bucket with 1.0.0-rc.2, and upgrade the node afterward`
+  )
 }
 
 /** Returns a checksum that tells an entry from another one with the same index. */

@@ -1,13 +1,16 @@
 /** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
 
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import { needsOldRules } from '../../../core/log/entry.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
+import { SoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import { listBucket, type TimelineId } from '../bucket/keys.ts'
+import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import { BucketReader, describeTimeline, listClusters } from '../bucket/reader.ts'
 import { findReach, isAbandoned } from '../bucket/retention.ts'
@@ -94,7 +97,10 @@ export async function compareWithBucket(
     for await (const { from, through, entries } of readSegments(reader, needed)) {
       if (typeof entries === 'string') damage = entries
       else if (from <= Math.max(index, committedIndex!) + 1 && through > index) {
-        appendCommitted(log, entries.slice(Math.max(0, index + 1 - from)))
+        const fresh = entries.slice(Math.max(0, index + 1 - from))
+        const old = fresh.find(needsOldRules)
+        if (old !== undefined) throw new SoukError('conflict', describeOldSegment(old.index))
+        appendCommitted(log, fresh)
         index = through
       }
     }

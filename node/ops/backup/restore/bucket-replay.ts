@@ -1,9 +1,9 @@
 /** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
 
-import { collectEffects, formatInstant } from '../../../core/log/outcome.ts'
+import { needsOldRules } from '../../../core/log/entry.ts'
+import { formatInstant } from '../../../core/log/outcome.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { Applier } from '../../../core/state/applier.ts'
-import { digestMismatch } from '../../../core/state/state-digest.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
@@ -11,7 +11,7 @@ import { findImageNames, imageNameSchema, type ImageName } from '../../../util/i
 import { Metrics } from '../../../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from '../bucket/keys.ts'
 import { readEntryTimeMs } from '../bucket/log-shipper.ts'
-import { decodeObject, decodeSegment } from '../bucket/objects.ts'
+import { decodeObject, decodeSegment, describeOldSegment } from '../bucket/objects.ts'
 import type { BucketReader } from '../bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from '../file.ts'
 import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
@@ -89,15 +89,7 @@ async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
   })
 }
 
-/** Returns the advice to restore with a release that has the rules of the next entry. */
-function adviseRelease({ shop }: RestoringStores): string {
-  const releases = new Set(shop.members.all().map(({ release }) => release))
-  return `restore with Souk ${[...releases].join(' or ')}, which the cluster ran then`
-}
-
-/**
- * Applies consecutive entries exactly as a voter does. Returns false if this release lacks the rules for one.
- */
+/** Applies consecutive entries exactly as a voter does. Returns false if it ends early. */
 function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], replay: Replay): boolean {
   const { shop } = stores
   const before = shop.applied().index
@@ -109,19 +101,14 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
     lastIndex: () => last,
     entries: (from: number, through: number) => entries.slice(from - before - 1, through - before),
   }
-  // The voters have logged the commands that they rejected.
   const ignore = (): void => undefined
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
   const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
-  for (const { index } of collectEffects(applier.replay(last), digestMismatch))
-    replay.onDamage(
-      `replaying the log through entry ${index} gives other rows than the cluster had; ` +
-        `if a rule has changed since, ${adviseRelease(stores)}`,
-    )
-  if (applier.applied.index === last) return true
+  applier.replay(last)
+  const next = entries[applier.applied.index - before]
+  if (next === undefined) return true
   replay.onDamage(
-    `this release does not have the rules of log entry ${applier.applied.index + 1}; ` +
-      adviseRelease(stores),
+    needsOldRules(next) ? describeOldSegment(next.index) : applier.halted!,
     shop.lastChange().atMs,
   )
   return false

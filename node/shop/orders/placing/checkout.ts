@@ -199,7 +199,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
     createdAtMs: Math.floor(nowMs),
     terms: toTerms(request, cartTotal(lines)),
   })
-  // Validate before proposing: a log entry that does not parse would stop every voter.
+  // Validate before proposing: the outbox would retry an invalid intent forever.
   if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
   const whole = intent.data as OrderIntent
   if (verdict !== 'agreed') return { intent: stripIntent(whole), evidence: null, isRefusal: true }

@@ -156,7 +156,6 @@ test('the log opens after every kind of command that it records, and names who s
     'previous-emails.erase': { changes: [] },
     'orders.erase': { orders: [id] },
     'account.erase': { user },
-    // It comes last, because the replay test ends a log at the next level.
     'upgrade.finalize': async () => {
       const { featureLevel } = application.commands
       const level = featureLevel + 1

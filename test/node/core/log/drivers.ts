@@ -8,13 +8,12 @@ import type { Transport } from '../../../../node/core/network/port.ts'
 import type { LogEntry, RaftMessage } from '../../../../node/core/raft/types.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores, type Stores } from '../../../../node/core/state/databases.ts'
-import { Evaluator } from '../../../../node/core/state/evaluator.ts'
-import { application } from '../../../../node/modules.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
-import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
 import type { NodeConfig } from '../../../../node/util/node-config.ts'
+import { createEvaluator, toRequest } from '../../../fixtures/log-entries.ts'
 import { options, replace, setCluster } from '../../../fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler } from '../../../sim/machines/scheduler.ts'
@@ -35,8 +34,7 @@ const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setRepl
 
 /** Returns a command that creates the product `id`. */
 export function toCommand(id: string): CommandRequest {
-  const body = { kind: 'catalog.write', changes: [replace(id)], by: 'test' }
-  return { command: { id: id as CommandId, atMs: 1, clusterTimeMs: 1, body }, fingerprint: 1, sizeBytes: 1 }
+  return toRequest(id, { kind: 'catalog.write', changes: [replace(id)], by: 'test' })
 }
 
 /** One Raft driver with its stores and injectable disk faults. */
@@ -82,12 +80,7 @@ export class DriverNode {
       flush: () => undefined,
     } as unknown as Transport
     return new RaftDriver({
-      evaluator: new Evaluator({
-        commands: application.commands,
-        shop: this.stores.shop,
-        logger: silent,
-        crashGuard: { run: (_request, rules) => rules() },
-      }),
+      evaluator: createEvaluator(this.stores),
       applier: new Applier({ ...this.stores, logger: silent, metrics: this.metrics }),
       nodeConfig,
       limits: productionLimits,

@@ -24,7 +24,6 @@ describe.each(noTexts)('%j is rejected', (bad) => {
     const contact = { name: bad }
     const account = { id: user, email: `${bad}@b.org`, passwordHash: '', createdAt: '' }
     const body = { kind: 'catalog.write', by: bad, changes: [replace('lamp')] }
-    const command = { v: 1, id: 'x', atMs: 1, clusterTimeMs: 1, body }
     const optioned = { ...fields('Lamp').variants[0], options: { [bad]: 'x' } }
     for (const patch of [{ title: bad }, { description: bad }, { tags: [bad] }, { variants: [optioned] }])
       expect(productFieldsSchema.safeParse({ ...fields('Lamp'), ...patch }).success).toBe(false)
@@ -33,8 +32,8 @@ describe.each(noTexts)('%j is rejected', (bad) => {
     expect(orderIntentSchema.safeParse(intent({ note: bad })).success).toBe(false)
     expect(orderIntentSchema.safeParse(intent({ tags: [bad as never] })).success).toBe(false)
     expect(accountRecordSchema.safeParse(account).success).toBe(false)
-    expect(application.commands.parse(command)).toMatchObject({ reason: expect.stringContaining('body.by') })
-    expect(application.commands.parse({ ...command, body: { ...body, by: 'x' } })).toHaveProperty('command')
+    expect(() => application.commands.parseBody(body)).toThrow('body.by')
+    expect(application.commands.parseBody({ ...body, by: 'x' })).toHaveProperty('by')
   })
 
   test('in peer messages', () => {

@@ -1,27 +1,29 @@
 /**
- * Three releases of the counter application. The second changes a rule: an increment adds ten instead of one.
+ * Three releases of the counter application. The second changes a rule, without a branch: an increment adds
+ * ten instead of one. Its command also gains an optional field.
  */
 
 import { expect, test } from 'vitest'
+import { z } from 'zod'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { finalizeAfterMs } from '../../../../node/core/cluster/upgrades.ts'
 import type { AnyCommand } from '../../../../node/core/log/commands.ts'
-import type { LogRows } from '../../../../node/core/log/rows.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
 import { CounterCluster, type CounterNode, type Release } from './cluster.ts'
 import { application } from './counter.ts'
 
-const addsTen = { level: 2 }
 const names = ['n1', 'n2', 'n3', 'n4']
 
 function defineRelease(level: number): Release {
   const [module] = application.modules
   const [increment] = module.commands as [AnyCommand]
   const apply: AnyCommand['apply'] = (rows, body, position) => {
-    const count = level >= addsTen.level && (rows as LogRows).supports(addsTen) ? 10 : 1
+    const count = (body as { by?: number }).by ?? (level === 1 ? 1 : 10)
     return Array.from({ length: count }, () => increment.apply(rows, body, position)).at(-1)!
   }
-  const modules = [{ ...module, commands: [{ ...increment, apply }] }] as const
+  const schema =
+    level === 1 ? increment.body : (increment.body as z.ZodObject).extend({ by: z.int().optional() })
+  const modules = [{ ...module, commands: [{ ...increment, body: schema, apply }] }] as const
   return { release: `${level}.0.0`, application: defineApplication({ featureLevel: level, modules }) }
 }
 
@@ -72,7 +74,23 @@ class Fleet extends CounterCluster {
   }
 }
 
-test('a changed rule applies once the upgrade is finalized; until then any node can go back', async () => {
+test('the rules of the primary decide for all, and it drops no field that it does not know', async () => {
+  const fleet = await new Fleet().boot()
+  const { selfId, raftDriver } = fleet.primary.parts
+  await fleet.install(second, ...names.filter((name) => name !== selfId))
+  const increment = second.application.commands.get({ kind: 'counter.increment' })
+  const addFive = () => fleet.run(fleet.get('n4').parts.log.submit(increment as never, { name: 'a', by: 5 }))
+  expect(await fleet.measureStep()).toBe(1)
+  await expect(addFive()).rejects.toThrow(
+    'by of counter.increment is not available until the primary is upgraded',
+  )
+
+  await fleet.run(raftDriver.transfer(null))
+  expect(await fleet.measureStep()).toBe(10)
+  expect(await addFive()).toBe(5)
+})
+
+test('until the upgrade is finalized, any node can go back', async () => {
   const fleet = await new Fleet().boot()
   const upgrades = () => fleet.get('n4').parts.upgrades
   await fleet.install(second, 'n1', 'n2', 'n4')
@@ -80,31 +98,28 @@ test('a changed rule applies once the upgrade is finalized; until then any node 
   await expect(fleet.run(upgrades().finalize())).rejects.toThrow('n3 runs Souk 1.0.0')
   await fleet.install(second, 'n3')
   expect(upgrades().status()).toMatchObject({ state: 'pending', level: 1 })
-  expect(await fleet.measureStep()).toBe(1)
+  expect(await fleet.measureStep()).toBe(10)
 
   await fleet.install(first, ...names)
   expect(upgrades().status()).toMatchObject({ state: 'none', level: 1 })
+  expect(await fleet.run(fleet.get('n4').parts.counter.read('counter-1'))).toBe(10)
   expect(await fleet.measureStep()).toBe(1)
 
   await fleet.install(second, ...names)
   await fleet.run(upgrades().finalize())
   expect(upgrades().status()).toEqual({ state: 'none', level: 2, finalizesInMs: null })
-  expect(fleet.get('n4').parts.log.supports(addsTen)).toBe(true)
+  expect(fleet.get('n4').parts.log.supports({ level: 2 })).toBe(true)
   expect(await fleet.measureStep()).toBe(10)
 
-  const { index } = fleet.get('n4').parts.members.clusterLevel()!
-  await fleet.until('no log has entries of the old rules', () =>
-    ['n1', 'n2', 'n3'].every((name) => fleet.get(name).parts.stores.log.snapshotIndex() >= index),
-  )
   for (const name of ['n1', 'n4']) {
     fleet.kill(fleet.get(name))
     expect(() => fleet.start(name, first)).toThrow('install 2.0.0 or later')
   }
 })
 
-test('an upgrade is finalized a day after the last node', async () => {
+test('an upgrade is finalized a day after the last node, even if it skips a release', async () => {
   const fleet = await new Fleet().boot()
-  await fleet.install(second, ...names)
+  await fleet.install(third, ...names)
   await fleet.measureStep()
   const { clusterTime, members, upgrades } = fleet.primary.parts
   const nowMs = clusterTime.nowMs.bind(clusterTime)
@@ -112,19 +127,17 @@ test('an upgrade is finalized a day after the last node', async () => {
   const skippedMs = dueMs - nowMs() - minuteMs / 2
   clusterTime.nowMs = () => nowMs() + skippedMs
   expect(upgrades.status().finalizesInMs).toBe(minuteMs / 2)
-  await fleet.until('the level rises', () => upgrades.status().level === 2)
+  await fleet.until('the level rises', () => upgrades.status().level === 3)
   expect(clusterTime.nowMs()).toBeGreaterThanOrEqual(dueMs)
   expect(await fleet.measureStep()).toBe(10)
 })
 
-test('a voter that goes back during finalization halts and never applies the old rule', async () => {
+test('a voter that goes back during finalization halts before the entries of the new level', async () => {
   const fleet = await new Fleet().boot()
   await fleet.install(second, ...names)
   await fleet.measureStep()
   const name = names.find((each) => fleet.get(each) !== fleet.primary)!
   fleet.kill(fleet.get(name))
-  // A log reader keeps the entries, so that the voter gets them instead of a snapshot.
-  for (const { parts } of fleet.nodes) parts.logReaders.add(() => 0)
   await fleet.run(fleet.primary.parts.upgrades.finalize())
   await fleet.run(fleet.primary.parts.counter.increment('late', 'late'))
 
@@ -136,16 +149,4 @@ test('a voter that goes back during finalization halts and never applies the old
   const { parts } = fleet.get(name)
   await fleet.until('it catches up', () => parts.counter.readLocal('late') > 0)
   expect(parts.counter.readLocal('late')).toBe(10)
-})
-
-test('a release without the cluster’s rules does not start, and the node can go back', async () => {
-  const fleet = await new Fleet().boot()
-  await fleet.install(second, ...names)
-  fleet.kill(fleet.get('n1'))
-  expect(() => fleet.start('n1', third)).toThrow('the rules of Souk 1.0.0, which this release no longer has')
-  fleet.start('n1', second)
-  await fleet.measureStep()
-  await fleet.run(fleet.get('n1').parts.upgrades.finalize())
-  await fleet.install(third, 'n1')
-  expect(await fleet.measureStep()).toBe(10)
 })

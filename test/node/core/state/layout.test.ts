@@ -88,7 +88,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
     'omits from backups',
     ({ backup }) => backup === false,
     `catalog_versions command_results members removed_members applied last_change cluster_id
-     replication_mode members_version placements skipped_entries state_digests`,
+     replication_mode members_version placements failed_command log_checksum replay_barrier state_digests`,
   ],
   [
     'does not scrub',

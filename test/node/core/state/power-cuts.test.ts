@@ -7,13 +7,10 @@ import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
-import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { LocalDatabase } from '../../../../node/core/state/local.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { application } from '../../../../node/modules.ts'
-import type { Logger } from '../../../../node/util/clock.ts'
-import { Metrics } from '../../../../node/util/metrics.ts'
+import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import {
   memberJoin,
@@ -26,25 +23,14 @@ import {
 } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-const silent = (): void => undefined
-const logger: Logger = { debug: silent, info: silent, warn: silent, error: silent }
-
-function applyAll({ log, shop }: OpenedStores): void {
-  const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
-  while (applier.applyNext(log.lastIndex()).length > 0);
-}
-
 /** Applies one entry per transaction, as under light load. */
 function changeProduct(stores: OpenedStores, index: number): void {
   const body =
     index === 1
       ? { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1') }
       : { kind: 'catalog.write', changes: [replace(`lamp-${index}`)], by: 'test' }
-  const atMs = Date.UTC(2026, 0, 1) + index
-  const data = JSON.stringify({ v: 1, id: `c${index}`, atMs, clusterTimeMs: atMs, body })
-  const append = [{ index, term: 1, kind: 'command' as const, data }]
-  stores.log.persist({ hardState: index === 1 ? { term: 1, vote: null } : null, truncateFrom: null, append })
-  applyAll(stores)
+  appendCommands(stores, [body])
+  applyLog(stores)
 }
 
 test('wherever the WAL is truncated, the rows are consistent and the log replays the rest', () => {
@@ -70,7 +56,7 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
     // The first entry begins the cluster, and each later one is a version.
     expect(after.shop.versions.current().version).toBe(index - 1)
     found.add(index)
-    applyAll(after)
+    applyLog(after)
     expect(computeStateDigest(after.shop)).toBe(digest)
     after.close()
   }

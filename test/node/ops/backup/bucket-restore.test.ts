@@ -126,9 +126,10 @@ test('--allow-incomplete skips a bad full backup and a lost image; a check reads
 })
 
 test.each([
-  ['order.place', 'order.of-another-release', 'does not have the rules of log entry'],
-  ['"quantity":1', '"quantity":2', 'gives other rows than the cluster had'],
-])('a release that reads %s as %s refuses the log', async (written, read, refusal) => {
+  ['{"v":2,', '{"v":1,', 'Restore the bucket with 1.0.0-rc.2'],
+  ['{"v":2,', '{"v":3,', 'a format that this release does not read'],
+  ['S-000001', 'S-000009', 'computed on another history'],
+])('a restore refuses a segment that has %s as %s', async (written, read, refusal) => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   const key = listKeys(bucket, 'log').at(-1)!

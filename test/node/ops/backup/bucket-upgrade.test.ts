@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { application } from '../../../../node/modules.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { listKeys, restore, sellAndCopy, startShop } from './bucket-shop.ts'
+import { restore, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const { commands } = application
 const { featureLevel } = commands
@@ -23,50 +23,34 @@ async function upgrade(cluster: SimulatedCluster): Promise<void> {
   await cluster.poll('the upgrade is pending', () => host.api.cluster.view().upgrade.state === 'pending')
 }
 
-test('each release restores what it has the rules for, and otherwise names the release to use', async () => {
+test('every later release restores a bucket, and an older one names the release to use', async () => {
   const { cluster, bucket } = await startShop(1)
   await sellAndCopy(cluster)
   await upgrade(cluster)
   await sellAndCopy(cluster)
   const beforeSwitch = { toMs: cluster.host('n1').stores.shop.lastChange().atMs }
   await cluster.runFor(2_000)
-  const fullBackups = listKeys(bucket, 'full').length
   await cluster.run(cluster.host('n1').api.cluster.finalizeUpgrade())
-  await cluster.poll('a full backup follows', () => listKeys(bucket, 'full').length > fullBackups)
   await sellAndCopy(cluster)
   cluster.host('n1').kill()
 
   expect(await restore(bucket)).toMatchObject({ orders: 3 })
   expect(await restore(bucket, beforeSwitch)).toMatchObject({ orders: 2 })
 
-  becomeRelease(2)
+  becomeRelease(12)
   expect(await restore(bucket)).toMatchObject({ orders: 3 })
-  await expect(restore(bucket, beforeSwitch)).rejects.toThrow(
-    /does not have the rules of log entry \d+; restore with Souk 1.0.0/,
-  )
+  expect(await restore(bucket, beforeSwitch)).toMatchObject({ orders: 2 })
 
   becomeRelease(0)
-  await expect(restore(bucket)).rejects.toThrow('restore it with Souk 2.0.0 or later')
+  await expect(restore(bucket)).rejects.toThrow('install 2.0.0 or later')
   expect(await restore(bucket, beforeSwitch)).toMatchObject({ orders: 2 })
-
-  // Without the full backup after the switch, the replay has to cross it.
-  bucket.objects.delete(listKeys(bucket, 'full').at(-1)!)
-  await expect(restore(bucket)).rejects.toThrow('restore with Souk 2.0.0')
-  becomeRelease(1)
-  expect(await restore(bucket)).toMatchObject({ orders: 3 })
 })
 
-test('a restore under a rule that has changed without a branch names the release to use', async () => {
+test('a restore runs no rule', async () => {
   const { cluster, bucket } = await startShop(1)
-  await sellAndCopy(cluster)
-  await cluster.runFor(25_000)
-  await sellAndCopy(cluster)
+  const { id, number, total } = await sellAndCopy(cluster)
   cluster.host('n1').kill()
-  const definition = commands.byKind.get('order.place')!
-  const { apply } = definition
-  const spy = vi
-    .spyOn(definition, 'apply')
-    .mockImplementation((rows, body, position) => apply(rows, body, { ...position, atMs: position.atMs + 1 }))
-  onTestFinished(() => spy.mockRestore())
-  await expect(restore(bucket)).rejects.toThrow(/gives other rows than the cluster had; .* with Souk 1.0.0/)
+  using apply = vi.spyOn(commands.get({ kind: 'order.place' }), 'apply')
+  expect((await restore(bucket)).shop.orders.get(id)).toMatchObject({ number, total })
+  expect(apply).not.toHaveBeenCalled()
 })

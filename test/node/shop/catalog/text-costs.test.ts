@@ -19,14 +19,12 @@ import {
   type CommandBody,
 } from '../../../fixtures/stores.ts'
 
-/** Parses and applies a log entry, as a voter does. */
+/** Parses and runs a command, as the primary does. */
 function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {
   const shop = createStateMachine()
   return (text) => {
-    const data = JSON.stringify({ v: 1, id: 'x', atMs: 1, clusterTimeMs: 1, body: bodyOf(text) })
-    const parsed = application.commands.parse(JSON.parse(data))
-    if (!('command' in parsed)) throw new Error(parsed.reason)
-    const { result } = shop.run(parsed.command.body as CommandBody)
+    const body = application.commands.parseBody(JSON.parse(JSON.stringify(bodyOf(text))))
+    const { result } = shop.run(body as CommandBody)
     expect(result).toMatchObject({ value: { outcomes: [{ outcome: 'created' }, { outcome: 'updated' }] } })
   }
 }

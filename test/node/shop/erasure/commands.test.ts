@@ -108,7 +108,6 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   expect(shop.erasures.since(0, 99).flatMap((erasure) => erasure.guests)).toEqual(guests)
 })
 
-// The replay test records this log, but not the longer one above.
 test('the next command erases the order that the first one has left', () => {
   const { voter, place } = openShop()
   for (let number = 0; number <= ordersPerCommandMax; number += 1) place(number, { verdict: 'cart-changed' })

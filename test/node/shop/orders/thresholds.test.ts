@@ -1,7 +1,4 @@
-/**
- * Orders on both sides of each threshold of their price. They go through the state machine, because the
- * replay test sees only what does.
- */
+/** Orders on both sides of each threshold of their price, through the state machine. */
 
 import { expect, test } from 'vitest'
 import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'

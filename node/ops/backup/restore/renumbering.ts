@@ -1,0 +1,54 @@
+/**
+ * `souk recover` keeps the entries that may not have been committed. If they were not, the other voters have
+ * given their numbers to other orders, invoices and events. So they move into the new timeline's ranges (P13,
+ * P20). Nothing else changes, and no rule runs.
+ */
+
+import type { Connection } from '../../../core/sqlite/connection.ts'
+import type { ShopStores } from '../../../modules.ts'
+import type { ShopTimeline } from '../../../shop/events/timeline.ts'
+import { formatOrderNumber } from '../../../shop/orders/order-number.ts'
+import type { OrderRecord } from '../../../shop/orders/order.ts'
+import { skipOrderNumbers } from '../fork.ts'
+
+/**
+ * Calls `apply`, which stores entries of the parent timeline after the fork, and renumbers what they have
+ * added. Both happen in one transaction.
+ */
+export function applyRenumbered(shop: ShopStores['shop'], connection: Connection, apply: () => void): void {
+  const { id, forkOrder, forkEvent, firstEvent } = shop.timelines.current<ShopTimeline>()!
+  const readLast = (table: string) => connection.numbers(`SELECT ifnull(max(rowid), 0) FROM ${table}`)[0]!
+  const { index } = shop.applied()
+  const lastInvoice = readLast('invoices')
+  const lastAuditEntry = readLast('audit_log')
+  shop.transaction(() => {
+    apply()
+    const numbers = shop.invoices.moveToTimeline(lastInvoice)
+    const distance = skipOrderNumbers(forkOrder, id) - forkOrder
+    // An entry with an order has set the counter back into the parent's range.
+    const lastOrder = shop.orders.numberCount()
+    if (lastOrder < forkOrder + distance) {
+      for (let count = forkOrder + 1; count <= lastOrder; count += 1)
+        numbers.set(formatOrderNumber(count), formatOrderNumber(count + distance))
+      shop.orders.skipTo(lastOrder + distance)
+    }
+    const eventsSql = 'UPDATE shop_events SET number = number + ? WHERE number > ? AND number < ?'
+    connection.run(eventsSql, firstEvent - forkEvent, forkEvent, firstEvent)
+
+    for (const [from, to] of numbers) {
+      const subjectsSql = 'UPDATE shop_events SET subject = ? WHERE subject = ? AND number > ?'
+      connection.run(subjectsSql, to, from, firstEvent)
+      connection.run('UPDATE withdrawals SET order_number = ? WHERE order_number = ?', to, from)
+    }
+    const renumber = (json: string): string =>
+      json.replaceAll(/(?<=")[A-Z\d-]+(?=")/g, (text) => numbers.get(text) ?? text)
+    for (const [table, last] of Object.entries({ invoices: lastInvoice, audit_log: lastAuditEntry })) {
+      const sql = `SELECT id, json FROM ${table} WHERE id > ?`
+      for (const row of connection.all<{ id: number; json: string }>(sql, last))
+        connection.run(`UPDATE ${table} SET json = ? WHERE id = ?`, renumber(row.json), row.id)
+    }
+    const ordersSql = 'SELECT json FROM orders WHERE changed_index > ?'
+    for (const { json } of connection.all<{ json: string }>(ordersSql, index))
+      shop.orders.rewrite(JSON.parse(renumber(json)) as OrderRecord, null)
+  })
+}

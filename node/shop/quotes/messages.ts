@@ -1,0 +1,28 @@
+import { z } from 'zod'
+import { query } from '../../core/module.ts'
+import { text } from '../../util/id-schemas.ts'
+import { addressSchema } from '../../util/postal-address.ts'
+import { cartViewSchema } from '../carts/cart.ts'
+import { discountRefusalSchema } from '../discounts/discount.ts'
+import { quoteSchema } from './quote.ts'
+import { shippingOptionSchema } from './shipping.ts'
+
+/** Prices a cart by the rules of the voter that responds. */
+export const quoteQuery = query('cart-quote', {
+  level: 1,
+  request: z.object({
+    cart: cartViewSchema,
+    destination: addressSchema.pick({ country: true, region: true, postalCode: true, city: true }).optional(),
+    shippingMethod: text().optional(),
+    discountCode: text().optional(),
+  }),
+  response: z.object({
+    quote: quoteSchema,
+    shippingOptions: z.array(shippingOptionSchema).readonly(),
+    shippingProblem: z.enum(['no-rate', 'other-method']).nullable(),
+    missingForFreeShipping: z.number().nullable(),
+    hash: text(),
+    discountRefusal: discountRefusalSchema.nullable(),
+    unpayableTotal: z.number().exactOptional(),
+  }),
+})

@@ -1,0 +1,101 @@
+// @module-tag gate
+
+/** One request that fails, or ends a process, must neither close the shop nor undo what a client was told. */
+
+import { cpSync } from 'node:fs'
+import { expect, test, vi } from 'vitest'
+import { CrashGuard } from '../../../../node/core/state/crash-guard.ts'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import { application } from '../../../../node/modules.ts'
+import { writeCatalog } from '../../../../node/shop/catalog/commands.ts'
+import { placeOrder } from '../../../../node/shop/orders/commands.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
+import type { CommandId } from '../../../../node/util/ids.ts'
+import { toRequest } from '../../../fixtures/log-entries.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { options, replace, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { Killed } from '../../../sim/machines/disk.ts'
+import { sell } from '../../ops/backup/bucket-shop.ts'
+
+function throwBug(): never {
+  throw new Error('a bug')
+}
+
+test('an order whose rule throws is refused, every node names the trouble, and the shop goes on', async () => {
+  const cluster = await stockedCluster(4)
+  cluster.mayLog = /a command has failed/
+  const { term } = cluster.primary!.parts.raftDriver.raft
+  using _apply = vi.spyOn(application.commands.get(placeOrder), 'apply').mockImplementationOnce(throwBug)
+  const user = cluster.guest()
+  expect(await sell(cluster, 'a@example.test', user)).toMatchObject({ status: 'refused', reason: 'conflict' })
+  expect(await sell(cluster, 'a@example.test', user)).toMatchObject({ status: 'placed', number: 'S-000001' })
+  await cluster.poll('all name it', () =>
+    cluster.up.every(({ api }) => {
+      const { settled, condition } = api.cluster.view()
+      return settled && condition.troubles.some(({ sentence }) => sentence.includes('(order.place) failed'))
+    }),
+  )
+  expect(cluster.primary!.parts.raftDriver.raft.term).toBe(term)
+})
+
+test('a voter that can’t store an entry gets a snapshot', async () => {
+  const cluster = await stockedCluster(3)
+  cluster.mayLog = /can't be stored/
+  const { stores, parts } = cluster.hosts.find((host) => host !== cluster.primary)!
+  const store = vi.spyOn(stores.shop.changesets, 'store').mockImplementation(throwBug)
+  parts.applier.failed.on(() => store.mockRestore())
+  const { id } = await sell(cluster)
+  await cluster.poll('it has the order', () => stores.shop.orders.get(id) !== null)
+  expect(parts.metrics.value('state_divergences_total')).toBe(1)
+  expect(parts.raftDriver.halted).toBeNull()
+})
+
+test('a request that has ended two primaries reaches no third, and fails when they are back', async () => {
+  const cluster = await stockedCluster(6)
+  cluster.mayLog = /a command has failed/
+  await cluster.poll(
+    'there are five voters',
+    () => cluster.primary?.parts.raftDriver.config.voters.length === 5,
+  )
+  const proposer = cluster.hosts.find(({ parts }) => !parts.primaryTracker.followsLog())!
+  using run = vi.spyOn(CrashGuard.prototype, 'run')
+  const crashes = new Map<(typeof cluster.hosts)[number], number>()
+  using apply = vi.spyOn(application.commands.get(writeCatalog), 'apply').mockImplementation((rows) => {
+    const host = cluster.up.find(({ parts }) => parts.shop === rows)!
+    crashes.set(host, run.mock.lastCall![0].fingerprint)
+    host.running.stores.local.setCrashes([
+      { fingerprint: crashes.get(host)!, atMs: host.running.clock.wallMs() },
+    ])
+    host.kill()
+    throw new Killed('out of memory')
+  })
+  const body = { changes: [replace('heavy')], by: 'test' }
+  const send = () => cluster.run(proposer.parts.log.propose(writeCatalog, 'heavy' as CommandId, body))
+  await expect(send()).rejects.toMatchObject({ code: 'outcome-unknown' })
+  expect(await sell(cluster)).toMatchObject({ status: 'placed' })
+  for (const host of crashes.keys()) host.start()
+  await expect(send()).rejects.toMatchObject({ code: 'internal' })
+  expect(apply).toHaveBeenCalledTimes(2)
+})
+
+test('a node refuses a request for an hour after its process has ended twice within it', () => {
+  const request = toRequest('heavy', { kind: 'heavy' })
+  const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
+  /** Returns the data directory as it is while the request runs. */
+  const runAt = (directory: string, wallMs: number, fingerprint = request.fingerprint): string => {
+    using stack = new DisposableStack()
+    const { local } = stack.adopt(openStores(directory, options()), (stores) => stores.close())
+    const guard = new CrashGuard({ local, logger, clock: { wallMs: () => wallMs } as Clock })
+    const crashed = temporaryDirectory()
+    guard.run({ ...request, fingerprint }, () => cpSync(directory, crashed, { recursive: true }))
+    return crashed
+  }
+  const once = runAt(temporaryDirectory(), 0)
+  // A run that ends well does not count.
+  runAt(once, 0)
+  const twice = runAt(once, 0)
+  expect(() => runAt(twice, 0)).toThrow('has ended 2 processes')
+  expect(() => runAt(twice, 0, request.fingerprint + 1)).not.toThrow()
+  expect(() => runAt(twice, hourMs)).not.toThrow()
+})

@@ -1,0 +1,157 @@
+/**
+ * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is a
+ * copy of this tree without the fix. Nothing else differs, not even the version.
+ */
+
+import { randomUUID } from 'node:crypto'
+import { cpSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
+import { temporaryDirectory } from '../../fixtures/stores.ts'
+import { needs } from '../../harness/requirements.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import { root } from '../../repository/sources.ts'
+import { sampleSkus } from '../busy-shopper.ts'
+import { addSampleProducts, allAlive, fetchOrders, waitForConvergence } from '../cluster-state.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const contact = {
+  name: 'Ada',
+  email: 'ada@example.org',
+  address: '1 Main Road',
+  city: 'Douglas',
+  postalCode: 'IM1 1AA',
+  country: 'IM',
+}
+
+type Order = { id: string; number: string; status: string; total: { amount: number }; code?: string }
+
+function copyWithoutFix(): string {
+  const copy = temporaryDirectory()
+  const sources = ['cli', 'crdt', 'http', 'node', 'scripts', 'package.json', 'package-lock.json']
+  for (const name of readdirSync(root))
+    if (sources.includes(name))
+      cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true })
+    else symlinkSync(join(root, name), join(copy, name))
+  const path = join(copy, 'node/shop/quotes/tax.ts')
+  writeFileSync(path, readFileSync(path, 'utf8').replace("=== 'IM'", "=== 'nowhere'"))
+  return copy
+}
+
+async function send<Body>(url: string, token: string, body: object, method = 'POST'): Promise<Body> {
+  const headers = {
+    ...(token !== '' && { authorization: `Bearer ${token}` }),
+    'content-type': 'application/json',
+    'idempotency-key': randomUUID(),
+  }
+  return (await (await fetch(url, { method, headers, body: JSON.stringify(body) })).json()) as Body
+}
+
+/** Orders at the quoted total, and has staff record the payment. After a refusal, it asks for a new quote. */
+async function buy(cluster: TestCluster, node: string, attemptsMax: number): Promise<Order> {
+  const url = (path: string) => cluster.url(node, `/api/${path}`)
+  const { token } = await send<{ token: string }>(url('guests'), '', {})
+  await send(url('cart/items'), token, { sku: sampleSkus[0], quantity: 1 })
+  for (let attempt = 1; ; attempt += 1) {
+    const { hash, total } = await send<Order & { hash: string }>(url('cart/quote'), token, { contact })
+    const order = await send<Order>(url('orders'), token, { hash, contact })
+    if (order.code === 'total-changed' && attempt < attemptsMax) continue
+    expect(order).toMatchObject({ status: 'placed', total })
+    const payment = { reference: order.id, amount: total }
+    expect(await send(url(`admin/orders/${order.id}/pay`), cluster.adminToken(), payment)).toHaveProperty(
+      'id',
+    )
+    return { id: order.id, number: order.number, total, status: 'paid' }
+  }
+}
+
+test(
+  'no release decides again about an order that another has confirmed',
+  needs(s3Program('rclone')),
+  async () => {
+    const old = copyWithoutFix()
+    const server = await startS3Server('rclone')
+    onTestFinished(() => server.stop())
+    const env = {
+      SOUK_BACKUP_TO: `${server.url}/shop`,
+      SOUK_S3_ENDPOINT: server.endpoint,
+      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+    }
+    await withCluster({ nodes: 3, entry: join(old, 'cli/main.ts'), env }, async (cluster) => {
+      await addSampleProducts(cluster, nodes)
+      const settings = { country: 'GB', pricesIncludeTax: false, taxRates: [{ country: 'GB', rate: '20' }] }
+      const settingsUrl = cluster.url('n1', '/api/admin/checkout-settings')
+      expect(await send(settingsUrl, cluster.adminToken(), settings, 'PUT')).toMatchObject(settings)
+      const confirmed: Order[] = []
+
+      /** Restarts a node on a release, while orders arrive at another. */
+      const move = async (node: string, release: string): Promise<void> => {
+        cluster.env['SOUK_ENTRY'] = join(release, 'cli/main.ts')
+        const progress = { isDone: false }
+        const restart = async () => {
+          await cluster.command('stop', node)
+          await cluster.command('start', node)
+          await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
+        }
+        const shop = async () => {
+          // The primary can change between a quote and its order.
+          while (!progress.isDone)
+            confirmed.push(
+              await buy(
+                cluster,
+                nodes.find((other) => other !== node)!,
+                3,
+              ),
+            )
+        }
+        await Promise.all([restart().finally(() => (progress.isDone = true)), shop()])
+      }
+      const expectTotalEverywhere = async (amount: number): Promise<void> => {
+        for (const node of nodes) {
+          confirmed.push(await buy(cluster, node, 2))
+          expect(confirmed.at(-1)).toMatchObject({ total: { amount } })
+        }
+      }
+      const expectConfirmed = async (node: string): Promise<void> => {
+        const stored = await fetchOrders(cluster, node)
+        expect(confirmed.map(({ id }) => stored.get(id))).toMatchObject(confirmed)
+      }
+
+      const primary = (await cluster.status()).primary!
+      for (const node of nodes) if (node !== primary) await move(node, root)
+      await expectTotalEverywhere(1_000)
+      await move(primary, root)
+      await expectTotalEverywhere(1_200)
+      for (const node of nodes) await move(node, old)
+      await expectTotalEverywhere(1_000)
+      await waitForConvergence(cluster, nodes)
+      for (const node of nodes) {
+        await expectConfirmed(node)
+        expect(cluster.log(node)).not.toMatch(/differs from|is damaged|rows differ|can't be stored/)
+      }
+
+      await until('the bucket has every change', async () => {
+        const { backup } = (await (await fetch(cluster.url('n1', '/api/cluster'))).json()) as ClusterView
+        return backup?.lagMs === 0
+      })
+      await Promise.all(nodes.map((node) => cluster.crash(node)))
+      for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
+      const entry = join(root, 'cli/main.ts')
+      cluster.env['SOUK_ENTRY'] = entry
+      const restore = [
+        entry,
+        'restore',
+        env.SOUK_BACKUP_TO,
+        '--take-over',
+        '--data',
+        join(cluster.directory, 'n1'),
+      ]
+      expect(await runProgram(process.execPath, restore, { env: cluster.env })).toMatchObject({ code: 0 })
+      await cluster.command('start', 'n1')
+      await expectConfirmed('n1')
+    })
+  },
+)

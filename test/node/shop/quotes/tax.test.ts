@@ -41,6 +41,16 @@ test('only what is shipped decides the tax on shipping', () => {
   })
 })
 
+test('the Isle of Man has British VAT unless it has a rate of its own, and Jersey does not', () => {
+  const british = [taxRate('GB', '20'), taxRate('GB', '5', { taxClass: 'Reduced' })]
+  const ratesIn = (country: string, rates: TaxRate[]) =>
+    listRates(priceInGermany([mug, book], { country }, rates))
+  expect(ratesIn('IM', british)).toBe('20 5')
+  expect(ratesIn('IM', [...british, taxRate('IM', '10')])).toBe('10 10')
+  expect(ratesIn('IM', [])).toBe('0 0')
+  expect(ratesIn('JE', british)).toBe('0 0')
+})
+
 test('a place at 0% is exempt in every class that has no rate for that very place', () => {
   const island = taxRate('DE', '0', { postalPrefix: '27498' })
   const destination = { country: 'DE', postalCode: '27498' }

@@ -1,4 +1,9 @@
-import { formatFlagHelp, splitCommandLine, UsageError, type FlagTable } from '../node/process/command-line.ts'
+import {
+  formatFlagHelp,
+  splitCommandLine,
+  UsageError,
+  type FlagTable,
+} from '../node/process/flags/command-line.ts'
 import { phases } from './large/phases.ts'
 import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'

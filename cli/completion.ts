@@ -1,4 +1,4 @@
-import { parseChoices, type FlagTable } from '../node/process/command-line.ts'
+import { parseChoices, type FlagTable } from '../node/process/flags/command-line.ts'
 import type { CliCommand } from './command.ts'
 
 /** Returns the shell code that completes a placeholder such as `NODE` or `FILE`, or null for free text. */

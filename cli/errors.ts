@@ -1,4 +1,4 @@
-import { UsageError } from '../node/process/command-line.ts'
+import { UsageError } from '../node/process/flags/command-line.ts'
 import { SoukError, StorageError } from '../node/util/errors.ts'
 
 /** An expected error. The CLI prints its message without a stack trace. */

@@ -1,5 +1,5 @@
 import type { BucketStatus } from '../node/ops/backup/bucket/status.ts'
-import type { BackupDate } from '../node/process/backup-age.ts'
+import type { BackupDate } from '../node/process/backup/backup-age.ts'
 import { formatDuration } from '../node/util/durations.ts'
 
 /** What tells whether a backup is recent enough. */

@@ -34,41 +34,41 @@ import {
   openBackupTarget,
   type BackupSource,
   type BackupTarget,
-} from './process/backup-target.ts'
-import { CacheDirectory } from './process/cache-directory.ts'
-import { UsageError, type Variables } from './process/command-line.ts'
-import { createDownloader } from './process/downloader.ts'
-import { createEnrollmentHandler } from './process/enrollment.ts'
-import { loadExtensions } from './process/extension-loader.ts'
-import type { NodeFlags } from './process/flags.ts'
-import type { GatewayFlags } from './process/gateway-flags.ts'
+} from './process/backup/backup-target.ts'
+import { readRecoveryCode } from './process/backup/recovery-file.ts'
+import { UsageError, type Variables } from './process/flags/command-line.ts'
+import type { NodeFlags } from './process/flags/flags.ts'
+import type { GatewayFlags } from './process/flags/gateway-flags.ts'
+import { createEnrollmentHandler } from './process/hosts/enrollment.ts'
+import { createChangeHandler } from './process/hosts/setting-changes.ts'
+import { createSettingsReader } from './process/hosts/shared-settings.ts'
+import { createHttpsPorts } from './process/https/https.ts'
+import { createDownloader } from './process/network/downloader.ts'
+import { createUrlCheck, createHttpPoster } from './process/network/http-client.ts'
+import { listInterfaces, OwnAddress } from './process/network/own-address.ts'
 import {
   checkExtensionGateways,
   createGatewayPorts,
   listBuiltInGateways,
   readGatewaySecrets,
   type GatewaySecrets,
-} from './process/gateways/ports.ts'
-import { loadStripeSdk } from './process/gateways/stripe.ts'
-import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
-import { createHttpsPorts } from './process/https.ts'
-import { ImageDirectory, createImageWriter, getImageDirectory } from './process/image-directory.ts'
-import type { Keyring } from './process/keyring.ts'
-import { startLoadMeter } from './process/load-meter.ts'
-import { listInterfaces, OwnAddress } from './process/own-address.ts'
-import { runRecovery, type RecoveryChoice } from './process/recover.ts'
-import { readRecoveryCode } from './process/recovery-file.ts'
-import { createChangeHandler } from './process/setting-changes.ts'
-import { createSettingsReader } from './process/shared-settings.ts'
-import { StorageGuard } from './process/storage-guard.ts'
+} from './process/payment-gateways/ports.ts'
+import { loadStripeSdk } from './process/payment-gateways/stripe.ts'
+import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
+import { loadExtensions } from './process/runtime/extension-loader.ts'
+import { startLoadMeter } from './process/runtime/load-meter.ts'
 import {
   readDiskSpace,
   systemClock,
   systemLogger,
   systemPasswordHasher,
   systemRandom,
-} from './process/system.ts'
-import { Watchdog } from './process/watchdog.ts'
+} from './process/runtime/system.ts'
+import { Watchdog } from './process/runtime/watchdog.ts'
+import type { Keyring } from './process/secrets/keyring.ts'
+import { CacheDirectory } from './process/storage/cache-directory.ts'
+import { ImageDirectory, createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
+import { StorageGuard } from './process/storage/storage-guard.ts'
 import type { SmtpClient } from './shop/mail/port.ts'
 import type { GatewayDefinition } from './shop/payments/gateway.ts'
 import type { GatewayPort } from './shop/payments/port.ts'
@@ -526,8 +526,8 @@ export function createRestorePorts() {
 export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId, peekStaleReason } from './core/state/storage.ts'
-export { readBackupDate } from './process/backup-age.ts'
-export { checkBucket } from './process/backup-target.ts'
-export { discardTimeline } from './process/discard.ts'
-export { checkSandbox, listRefusals } from './process/gateways/ports.ts'
-export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'
+export { readBackupDate } from './process/backup/backup-age.ts'
+export { checkBucket } from './process/backup/backup-target.ts'
+export { discardTimeline } from './process/backup/discard.ts'
+export { checkSandbox, listRefusals } from './process/payment-gateways/ports.ts'
+export { restoreFile, restoreFrom, verifyRestorable } from './process/recovery/restore.ts'

@@ -4,7 +4,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createBackupKey } from '../../node/process/backup-key.ts'
+import { createBackupKey } from '../../node/process/backup/backup-key.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server } from '../../test/fixtures/s3-server.ts'
 import type { Cluster, Load } from '../cluster.ts'

@@ -1,5 +1,5 @@
 import type { AlertStatus, AlertTest } from '../../node/ops/alerts/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import { formatDuration } from '../../node/util/durations.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand, type CommandResult } from '../command.ts'

@@ -1,4 +1,4 @@
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { printFile, saveFile } from '../files.ts'

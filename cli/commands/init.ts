@@ -1,5 +1,5 @@
-import { restoreFlags } from '../../node/process/backup-flags.ts'
-import { domainName } from '../../node/process/https-flags.ts'
+import { restoreFlags } from '../../node/process/flags/backup-flags.ts'
+import { domainName } from '../../node/process/flags/https-flags.ts'
 import { defineCommand } from '../command.ts'
 import { hostFlags, settingFlags } from '../host/flags.ts'
 import { openMachine } from '../host/machine.ts'

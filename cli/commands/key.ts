@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand, type CommandResult } from '../command.ts'
 import { formatTable } from '../terminal.ts'

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { UsageError } from '../../node/process/command-line.ts'
-import { duration } from '../../node/process/flag-values.ts'
-import { nodeFlags } from '../../node/process/flags.ts'
-import { checkGatewayFlags, gatewayFlags } from '../../node/process/gateway-flags.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
+import { duration } from '../../node/process/flags/flag-values.ts'
+import { nodeFlags } from '../../node/process/flags/flags.ts'
+import { checkGatewayFlags, gatewayFlags } from '../../node/process/flags/gateway-flags.ts'
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 

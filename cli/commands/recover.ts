@@ -1,4 +1,4 @@
-import { backupFlags, restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
+import { backupFlags, restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 

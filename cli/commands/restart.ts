@@ -1,4 +1,4 @@
-import { duration } from '../../node/process/flag-values.ts'
+import { duration } from '../../node/process/flags/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'

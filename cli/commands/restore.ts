@@ -1,4 +1,4 @@
-import { restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
+import { restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { inheritOwner } from '../host/ownership.ts'
 

@@ -1,5 +1,5 @@
 import { flushCompileCache } from 'node:module'
-import { checkFlags, nodeFlags } from '../../node/process/flags.ts'
+import { checkFlags, nodeFlags } from '../../node/process/flags/flags.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { defineCommand } from '../command.ts'
 

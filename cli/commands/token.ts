@@ -1,6 +1,6 @@
 import type { JoinTokenResponse } from '../../http/ops/cluster/api/schemas.ts'
-import { UsageError } from '../../node/process/command-line.ts'
-import { duration } from '../../node/process/flag-values.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
+import { duration } from '../../node/process/flags/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'

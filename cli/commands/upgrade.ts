@@ -1,5 +1,5 @@
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 

@@ -1,11 +1,11 @@
 /** Changes the settings of one host, and goes back if its node does not start with them. */
 
-import { readBackupKey } from '../../node/process/backup-key.ts'
-import { UsageError, type Variables } from '../../node/process/command-line.ts'
-import { splitHostPort } from '../../node/process/flag-values.ts'
-import { isHostSpecific } from '../../node/process/host-settings.ts'
-import { Keyring } from '../../node/process/keyring.ts'
-import { readRecoveryCode } from '../../node/process/recovery-file.ts'
+import { readBackupKey } from '../../node/process/backup/backup-key.ts'
+import { readRecoveryCode } from '../../node/process/backup/recovery-file.ts'
+import { UsageError, type Variables } from '../../node/process/flags/command-line.ts'
+import { splitHostPort } from '../../node/process/flags/flag-values.ts'
+import { isHostSpecific } from '../../node/process/hosts/host-settings.ts'
+import { Keyring } from '../../node/process/secrets/keyring.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { fetchClusterStatus } from '../client.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage, RestartRefusedError } from '../errors.ts'

@@ -1,14 +1,14 @@
 import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { readRecoveryCode } from '../../node/process/backup/recovery-file.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import {
   filterVariables,
   isHostSpecific,
   isShared,
   listSyncedVariables,
   toPortable,
-} from '../../node/process/host-settings.ts'
-import { Keyring } from '../../node/process/keyring.ts'
-import { readRecoveryCode } from '../../node/process/recovery-file.ts'
+} from '../../node/process/hosts/host-settings.ts'
+import { Keyring } from '../../node/process/secrets/keyring.ts'
 import { fetchClusterStatus } from '../client.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'

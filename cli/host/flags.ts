@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { FlagTable, FlagValues, Variables } from '../../node/process/command-line.ts'
-import { nodeFlags } from '../../node/process/flags.ts'
+import type { FlagTable, FlagValues, Variables } from '../../node/process/flags/command-line.ts'
+import { nodeFlags } from '../../node/process/flags/flags.ts'
 import { replicationWaitFlag } from '../client.ts'
 
 /** The preflight checks. */

@@ -1,14 +1,14 @@
 import { isIPv6 } from 'node:net'
 import { requestEnrollment } from '../../node/main.ts'
+import { splitHostPort } from '../../node/process/flags/flag-values.ts'
 import {
   EnrollmentClient,
   findUnreachable,
   parseJoinToken,
   type Enrollment,
   type JoinToken,
-} from '../../node/process/enrollment.ts'
-import { splitHostPort } from '../../node/process/flag-values.ts'
-import { isShared } from '../../node/process/host-settings.ts'
+} from '../../node/process/hosts/enrollment.ts'
+import { isShared } from '../../node/process/hosts/host-settings.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'

@@ -3,14 +3,19 @@
 import { chmodSync, globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { addAbortSignal, type Readable } from 'node:stream'
-import { splitHostPort } from '../../node/process/flag-values.ts'
-import { filterVariables, isHostSpecific, isShared, toFileName } from '../../node/process/host-settings.ts'
+import { splitHostPort } from '../../node/process/flags/flag-values.ts'
+import {
+  filterVariables,
+  isHostSpecific,
+  isShared,
+  toFileName,
+} from '../../node/process/hosts/host-settings.ts'
 import {
   changeSchema,
   getProgressPath,
   type Change,
   type Progress,
-} from '../../node/process/setting-changes.ts'
+} from '../../node/process/hosts/setting-changes.ts'
 import { requestSizeBytesMax } from '../../node/util/host-services.ts'
 import { tryParseJson } from '../../node/util/json.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'

@@ -2,9 +2,9 @@
 
 import { statSync } from 'node:fs'
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import type { Variables } from '../../node/process/command-line.ts'
-import { canConnect, findUnreachable } from '../../node/process/enrollment.ts'
-import { deriveNodeUrl } from '../../node/process/reachable.ts'
+import type { Variables } from '../../node/process/flags/command-line.ts'
+import { canConnect, findUnreachable } from '../../node/process/hosts/enrollment.ts'
+import { deriveNodeUrl } from '../../node/process/network/reachable.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
 import { CliError } from '../errors.ts'

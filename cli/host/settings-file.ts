@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { parseEnv } from 'node:util'
-import { UsageError, type Variables } from '../../node/process/command-line.ts'
-import { trustAuthorities } from '../../node/process/extra-ca.ts'
-import { deriveNodeUrl } from '../../node/process/reachable.ts'
+import { UsageError, type Variables } from '../../node/process/flags/command-line.ts'
+import { trustAuthorities } from '../../node/process/network/extra-ca.ts'
+import { deriveNodeUrl } from '../../node/process/network/reachable.ts'
 import { getErrorCode } from '../errors.ts'
 
 /** The directory of the service's settings and secrets. */

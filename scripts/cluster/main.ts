@@ -3,7 +3,7 @@
  */
 
 import { describeError, CliError } from '../../cli/errors.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, type Options } from './options.ts'

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { splitCommandLine, UsageError } from '../../node/process/command-line.ts'
+import { splitCommandLine, UsageError } from '../../node/process/flags/command-line.ts'
 import { findIsoCurrency } from '../../node/util/currencies.ts'
 
 /**

@@ -15,8 +15,8 @@ import type { CommandResult } from '../../cli/command.ts'
 import { loadCommand, loadCommands } from '../../cli/commands.ts'
 import { CliError } from '../../cli/errors.ts'
 import { saveFile } from '../../cli/files.ts'
-import { parseCommandLine } from '../../node/process/command-line.ts'
-import { processHeap } from '../../node/process/idle-gc.ts'
+import { parseCommandLine } from '../../node/process/flags/command-line.ts'
+import { processHeap } from '../../node/process/runtime/idle-gc.ts'
 import {
   adminToken,
   asAdmin,

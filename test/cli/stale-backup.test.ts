@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { findStaleness, type Expectation } from '../../cli/stale-backup.ts'
-import type { BackupDate } from '../../node/process/backup-age.ts'
+import type { BackupDate } from '../../node/process/backup/backup-age.ts'
 import { hourMs } from '../../node/util/durations.ts'
 
 const bucket = { kind: 'bucket', atMs: 0, location: 'own' } as const

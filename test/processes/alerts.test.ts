@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { findNewestBackup } from '../../node/process/backup-directory.ts'
+import { findNewestBackup } from '../../node/process/backup/backup-directory.ts'
 import { startServer } from '../fixtures/local-server.ts'
 import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { TestSmtpServer } from '../fixtures/smtp-server.ts'

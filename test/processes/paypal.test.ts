@@ -2,14 +2,14 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseCommandLine } from '../../node/process/command-line.ts'
-import { gatewayFlags } from '../../node/process/gateway-flags.ts'
+import { parseCommandLine } from '../../node/process/flags/command-line.ts'
+import { gatewayFlags } from '../../node/process/flags/gateway-flags.ts'
 import {
   createGatewayPorts,
   listBuiltInGateways,
   listRefusals,
   readGatewaySecrets,
-} from '../../node/process/gateways/ports.ts'
+} from '../../node/process/payment-gateways/ports.ts'
 import { PayPalServer } from '../fixtures/paypal/server.ts'
 import { temporaryDirectory } from '../fixtures/stores.ts'
 import { runProgram } from '../harness/run-program.ts'

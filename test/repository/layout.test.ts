@@ -46,8 +46,8 @@ describe('the repository', () => {
     // `import { type A }` loads its package too.
     expect(lines.filter((line) => !line.startsWith('import type '))).toEqual([
       expect.stringMatching(/^ +const .* = await import\('acme-client'\)$/),
-      expect.stringMatching(/^ +const .* = await import\('stripe'\)$/),
       expect.stringMatching(/^ +const .* = await import\('nodemailer'\)$/),
+      expect.stringMatching(/^ +const .* = await import\('stripe'\)$/),
     ])
   })
 
@@ -55,7 +55,7 @@ describe('the repository', () => {
     const contract = 'node/shop/payments/gateway.ts'
     expect(analyzeFile(contract).imports).toEqual([])
     expect(read(contract)).not.toMatch(/^(export )?(const|function|class) /m)
-    const { imports } = analyzeFile('node/process/gateways/paypal.ts')
+    const { imports } = analyzeFile('node/process/payment-gateways/paypal.ts')
     expect(imports).toMatchObject([{ target: contract, typeOnly: true }])
   })
 
@@ -161,7 +161,7 @@ describe('the checker itself', () => {
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['http/a.ts', `import { legalSetting } from '../node/shop/content/legal.ts'`],
     ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
-    ['node/process/system.ts', `export const wallMs = () => Date.now()`],
+    ['node/process/runtime/system.ts', `export const wallMs = () => Date.now()`],
     ['http/shop/a.tsx', `import type { NodeApi } from '../../node/api.ts'; const page = <p>Date</p>`],
     ['http/shop/a.ts', `import { layout } from '../core/ui/layout.ts'`],
   ]

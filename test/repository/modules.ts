@@ -126,10 +126,12 @@ const knownToHttp = nodeFiles('api', 'extension', 'core/thread', 'ops/monitoring
 const knownToCli = nodeFiles(
   'main',
   'util/.+',
-  'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags)',
-  'process/(host-settings|keyring|reachable)',
-  'process/setting-changes',
-  'process/(backup-key|extra-ca|gateway-flags|https-flags|recovery-file)',
+  'process/backup/(backup-key|recovery-file)',
+  'process/flags/.+',
+  'process/hosts/(enrollment|host-settings|setting-changes)',
+  'process/network/(extra-ca|reachable)',
+  'process/secrets/keyring',
+  'process/storage/atomic-write',
 )
 
 /**
@@ -312,7 +314,7 @@ function checkPackageImport(path: string, { target, typeOnly, names }: Import): 
   // These load the files that modules declare as their `runningDigest` or as a report, and extensions.
   const loaders = nodeFiles(
     'core/state/(scrubber/integrity-thread|reports/worker)',
-    'process/extension-loader',
+    'process/runtime/extension-loader',
   )
   if (target === '(computed)' && loaders.test(path)) return null
   const mustBePure = isPure(path) && !typeOnly

@@ -58,7 +58,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/accounts/accounts.ts',
       'node/util/email.ts',
     ],
-    'the normal form of an assigned character never changes': ['node/process/system.ts'],
+    'the normal form of an assigned character never changes': ['node/process/runtime/system.ts'],
     'its callers are reviewed': ['node/util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
       'node/shop/search/natural-order.ts',
@@ -77,9 +77,9 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/redirects/redirects.ts',
     ],
     'only ASCII letters are converted': [
-      'node/process/s3-credentials.ts',
-      'node/process/gateways/paypal.ts',
-      'node/process/gateways/stripe.ts',
+      'node/process/backup/s3-credentials.ts',
+      'node/process/payment-gateways/paypal.ts',
+      'node/process/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
@@ -104,8 +104,8 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/ops/monitoring/health.ts',
       'node/ops/monitoring/stats-history.ts',
       'node/ops/monitoring/status.ts',
-      'node/process/command-line.ts',
-      'node/process/host-settings.ts',
+      'node/process/flags/command-line.ts',
+      'node/process/hosts/host-settings.ts',
     ],
   }
   const allowed = new Set(Object.values(reviewed).flat())

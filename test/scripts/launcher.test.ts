@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { CliError } from '../../cli/errors.ts'
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import {
   claimDirectory,
   deleteData,

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
 import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import { startShop, type LogLine } from '../../../fixtures/shop.ts'
 
 const logged: LogLine[] = []

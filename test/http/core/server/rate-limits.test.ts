@@ -9,7 +9,7 @@ import type { ServedRoute } from '../../../../http/core/routes/facts.ts'
 import { computeBudgets, type Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'
 import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
 import type { Rate } from '../../../../http/core/server/rate-limits/token-buckets.ts'
-import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import {
   asAdmin,

@@ -11,7 +11,7 @@ import {
   yieldTicks,
   type Admission,
 } from '../../../../http/core/server/render-queue.ts'
-import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 describe('the render queue', () => {

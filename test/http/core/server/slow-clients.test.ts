@@ -8,7 +8,7 @@ import type { HttpOptions } from '../../../../http/core/context.ts'
 import { defaultTimeouts } from '../../../../http/core/limits.ts'
 import { ConnectionLimiter } from '../../../../http/core/server/connection-limiter.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import {
   adminToken,

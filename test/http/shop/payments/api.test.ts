@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import { paymentLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
-import { Keyring } from '../../../../node/process/keyring.ts'
+import { Keyring } from '../../../../node/process/secrets/keyring.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {
   asAdmin,

@@ -16,7 +16,7 @@ import {
   toPeerId,
   decodePrivateKey,
 } from '../../../../node/core/network/identity.ts'
-import { Keyring } from '../../../../node/process/keyring.ts'
+import { Keyring } from '../../../../node/process/secrets/keyring.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { parseMemberId } from '../../../../node/util/ids.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'

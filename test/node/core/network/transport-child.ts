@@ -4,8 +4,8 @@
  */
 
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
-import { Keyring } from '../../../../node/process/keyring.ts'
-import { systemClock, systemRandom } from '../../../../node/process/system.ts'
+import { systemClock, systemRandom } from '../../../../node/process/runtime/system.ts'
+import { Keyring } from '../../../../node/process/secrets/keyring.ts'
 import { parseMemberId } from '../../../../node/util/ids.ts'
 import { RecordingHandlers, collectingLogger, buildHello } from './transport-fixture.ts'
 

@@ -1,7 +1,7 @@
 /** Hashing the catalog while it changes. */
 
 import { expect, test, vi } from 'vitest'
-import { systemClock } from '../../../../node/process/system.ts'
+import { systemClock } from '../../../../node/process/runtime/system.ts'
 import { CatalogHasher } from '../../../../node/shop/catalog/hasher.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { RunningDigest } from '../../../../node/util/digest.ts'

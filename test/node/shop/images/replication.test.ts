@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest'
 import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
 import { verifyBackup } from '../../../../node/ops/backup/file.ts'
-import { describeBackup } from '../../../../node/process/restore.ts'
+import { describeBackup } from '../../../../node/process/recovery/restore.ts'
 import { nextWindow } from '../../../../node/shop/images/fetch-window.ts'
 import { ImageInventory, type ImageContext } from '../../../../node/shop/images/inventory.ts'
 import { dayMs } from '../../../../node/util/durations.ts'

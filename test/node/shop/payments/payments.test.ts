@@ -7,7 +7,7 @@ import {
   canChargeAtStripe,
   fromStripeAmount,
   toStripeAmount,
-} from '../../../../node/process/gateways/stripe-amounts.ts'
+} from '../../../../node/process/payment-gateways/stripe-amounts.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'

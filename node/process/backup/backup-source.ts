@@ -1,0 +1,86 @@
+/** Finds the backup that a command names: a bucket, a file, a directory, or that of a recovery file. */
+
+import { closeSync, createReadStream, openSync, readSync } from 'node:fs'
+import { createFileReader } from '../../core/state/snapshots/jobs.ts'
+import type { Bucket } from '../../ops/backup/bucket/port.ts'
+import type { OpenFile } from '../../ops/backup/file.ts'
+import { SoukError } from '../../util/errors.ts'
+import { parseBucketUrl, type S3Flags } from '../flags/backup-flags.ts'
+import { UsageError } from '../flags/command-line.ts'
+import { trustAuthorities } from '../network/extra-ca.ts'
+import type { RestoreWorkspace } from '../recovery/restore-workspace.ts'
+import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
+import { encryptBucket } from './encrypted-bucket.ts'
+import { isRecoveryFile, readRecoveryFile } from './recovery-file.ts'
+import { S3Bucket } from './s3-bucket.ts'
+import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts'
+import { VersionedBucket } from './versioned-bucket.ts'
+
+const readSizeBytes = 1024 * 1024
+
+/** A bucket, with the objects that it has now, and with those that its versioning has kept too. */
+type BucketSource = {
+  readonly kind: 'bucket'
+  readonly current: Bucket
+  readonly versioned: Bucket
+  /** Returns whether `versioned` could not list versions. */
+  lacksVersions(): boolean
+}
+/** A file or a directory. */
+type PathSource = { readonly kind: 'path'; readonly path: string; readonly key: BackupKey | null }
+
+/**
+ * Opens a backup. The settings of a recovery file apply where no flag is given.
+ * @throws UsageError
+ */
+export function openSource(source: string, flags: S3Flags): BucketSource | PathSource {
+  const isRecovery = isRecoveryFile(source)
+  const settings = isRecovery ? readRecoveryFile(source) : {}
+  const location = isRecovery ? settings['SOUK_BACKUP_TO'] : source
+  if (location === undefined)
+    throw new UsageError(`${source} was written before the shop had --backup-to; name the backup, too`)
+  trustAuthorities(settings['NODE_EXTRA_CA_CERTS'])
+  const key = readBackupKey(isRecovery ? source : flags.backupKeyFile)
+  const address = parseBucketUrl(location)
+  if (address === null) return { kind: 'path', path: location, key }
+  const service = {
+    s3Endpoint: flags.s3Endpoint ?? settings['SOUK_S3_ENDPOINT'] ?? null,
+    s3Region: flags.s3Region ?? settings['SOUK_S3_REGION'] ?? null,
+  }
+  const stored = flags.s3CredentialsFile === null ? settings['SOUK_S3_CREDENTIALS_FILE'] : undefined
+  const credentials =
+    stored === undefined ? readS3Credentials(flags.s3CredentialsFile) : parseS3Credentials(stored, source)
+  const bucket = new S3Bucket(address, service, credentials)
+  const versions = new VersionedBucket(bucket)
+  return {
+    kind: 'bucket',
+    current: encryptBucket(bucket, key),
+    versioned: encryptBucket(versions, key),
+    lacksVersions: () => versions.isRefused,
+  }
+}
+
+/**
+ * Returns a reader of a backup file, which `files` closes. An encrypted one is first decrypted into
+ * `workspace`.
+ * @throws `invalid-request` without its key, or if it is damaged.
+ */
+export async function openBackupFile(
+  { path, key }: Omit<PathSource, 'kind'>,
+  workspace: Pick<RestoreWorkspace, 'createFile'>,
+  files: DisposableStack,
+): Promise<OpenFile> {
+  const open = (): number => files.adopt(openSync(path, 'r'), closeSync)
+  const start = Buffer.alloc(ageMagic.length)
+  readSync(open(), start)
+  if (!start.equals(ageMagic)) return () => createFileReader(open())
+  if (key === null)
+    throw new SoukError(
+      'invalid-request',
+      `${path} is encrypted; add --backup-key-file with the recovery file`,
+    )
+  const plain = workspace.createFile()
+  for await (const piece of key.decrypt(createReadStream(path, { highWaterMark: readSizeBytes })))
+    plain.append(piece)
+  return plain.open
+}

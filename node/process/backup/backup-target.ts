@@ -1,0 +1,92 @@
+/** Opens what `--backup-to` names. */
+
+import { randomUUID } from 'node:crypto'
+import { checkEncryption, listBucket } from '../../ops/backup/bucket/keys.ts'
+import { isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
+import type { BackupPorts } from '../../ops/backup/module.ts'
+import {
+  compareWithBucket,
+  toCovered,
+  type BackupComparison,
+  type SurvivorPosition,
+} from '../../ops/backup/restore/bucket-catch-up.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { S3Flags } from '../flags/backup-flags.ts'
+import { UsageError } from '../flags/command-line.ts'
+import type { NodeFlags } from '../flags/flags.ts'
+import { BackupDirectory, findAbandonedFiles, listBeaconClusters } from './backup-directory.ts'
+import { readBackupKey } from './backup-key.ts'
+import { openSource } from './backup-source.ts'
+import { encryptBucket } from './encrypted-bucket.ts'
+import { S3Bucket } from './s3-bucket.ts'
+import { readS3Credentials } from './s3-credentials.ts'
+
+/**
+ * The backup ports of a node. `reload` reads the credentials again, and throws UsageError if they are
+ * invalid.
+ */
+export type BackupTarget = { readonly ports: BackupPorts; readonly reload?: () => void }
+
+/** Returns a node's directory or bucket, without touching it. */
+export function openBackupTarget(flags: NodeFlags): BackupTarget {
+  if (flags.backups === null) return { ports: {} }
+  const { to, ...settings } = flags.backups
+  const key = readBackupKey(flags.backupKeyFile)
+  if (typeof to === 'string') {
+    const storage = new BackupDirectory(to, flags.nodeConfig.node, { key })
+    return { ports: { schedule: { ...settings, storage } } }
+  }
+  const bucket = new S3Bucket(to, flags, readS3Credentials(flags.s3CredentialsFile))
+  const reload = (): void => bucket.replaceCredentials(readS3Credentials(flags.s3CredentialsFile))
+  return { ports: { continuous: { ...settings, bucket: encryptBucket(bucket, key) } }, reload }
+}
+
+/** The flags by which a command finds the shop's backups. */
+export type BackupSource = S3Flags & { readonly backupTo: string | null }
+
+/** Compares a survivor with the bucket or the directory that `--backup-to` names. */
+export async function compareWithBackup(
+  flags: BackupSource,
+  survivor: SurvivorPosition,
+): Promise<BackupComparison> {
+  const source = openSource(flags.backupTo!, flags)
+  if (source.kind === 'bucket') return await compareWithBucket(source.versioned, survivor)
+  const reachIndex = survivor.committedIndex ?? 0
+  const covered = toCovered(survivor, reachIndex)
+  const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
+  const clusters = listBeaconClusters(source.path, survivor.origin)
+  return { reachIndex, clusters, lacks, catchUp: async () => null }
+}
+
+/**
+ * Returns the bucket of `--backup-to`.
+ * @throws UsageError if it names none.
+ */
+export function openBucket(flags: BackupSource): Bucket {
+  const source = flags.backupTo === null ? null : openSource(flags.backupTo, flags)
+  if (source?.kind !== 'bucket') throw new UsageError('--backup-to names no bucket')
+  return source.current
+}
+
+/**
+ * Checks that objects in `--backup-to` can be listed, written and read. Returns whether it holds a shop, and
+ * whether the key may delete.
+ * @throws UsageError, or a SoukError that says what to fix.
+ */
+export async function checkBucket(flags: BackupSource): Promise<{ hasShop: boolean; canDelete: boolean }> {
+  const bucket = openBucket(flags)
+  const listing = await listBucket(bucket)
+  checkEncryption(listing.timelines, listing.images)
+  const key = `check-${randomUUID()}`
+  let canDelete = true
+  const remove = (): Promise<void> =>
+    bucket.delete(key).catch((error: unknown) => {
+      if (!isRefused(error)) throw error
+      canDelete = false
+    })
+  await bucket.put(key, Buffer.from(key))
+  const stored = await bucket.get(key).finally(remove)
+  if (Buffer.from(stored ?? []).toString() !== key)
+    throw new SoukError('storage-failed', 'the bucket does not return what was written to it')
+  return { hasShop: listing.timelines.length > 0, canDelete }
+}

@@ -1,0 +1,105 @@
+/** `souk backup discard`: deletes the backups of another cluster from the bucket. */
+
+import { listObjects, listBucket, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
+import { concurrentRequestsMax, isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
+import { BucketReader } from '../../ops/backup/bucket/reader.ts'
+import { findSpan, listCompleteBackups } from '../../ops/backup/bucket/retention.ts'
+import { replayTimeline, type ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
+import { listLostOrders, listUnreplayed } from '../../ops/backup/restore/bucket-restore.ts'
+import type { RestoringStores } from '../../ops/backup/restore/restore.ts'
+import { mapConcurrently } from '../../util/concurrency.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { formatCount } from '../../util/format-count.ts'
+import { UsageError } from '../flags/command-line.ts'
+import { RestoreWorkspace } from '../recovery/restore-workspace.ts'
+import { openBucket, type BackupSource } from './backup-target.ts'
+
+/** Describes the orders that `timeline` has and `live` lacks, one statement per line. */
+async function describeLoss(
+  bucket: Bucket,
+  [timeline, live]: readonly [StoredTimeline, StoredTimeline],
+  { identity }: Pick<ReplayPorts, 'identity'>,
+): Promise<string[]> {
+  using workspace = new RestoreWorkspace(null)
+  using opened = new DisposableStack()
+  const reader = new BucketReader(bucket)
+  const notes: string[] = []
+  const replay = async (which: StoredTimeline, directory: string) => {
+    const onDamage = (damage: string): void => void notes.push(`the list may be wrong: ${damage}`)
+    const ports = { identity, createFile: workspace.createFile }
+    const { stores } = await replayTimeline(
+      { reader, timeline: which, toMs: Infinity, directory, onDamage },
+      ports,
+    )
+    return opened.adopt(stores, () => stores.close(false))
+  }
+  const kept = await replay(live, workspace.directory)
+  let given: RestoringStores
+  try {
+    given = await replay(timeline, workspace.headDirectory)
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'storage-failed') throw error
+    return [`cluster ${timeline.cluster} may have orders that can't be listed: ${error.message}`]
+  }
+  const orders = [
+    ...listLostOrders(given, kept),
+    ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
+  ]
+  return [
+    `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} ` +
+      `that cluster ${live.cluster} lacks, ` +
+      'and may have other changes, such as payments and shipments',
+    ...orders.map((line) => `  ${line}`),
+    ...notes,
+  ]
+}
+
+/**
+ * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its
+ * backups. `health` is what a running node says of its troubles, or null if none responds. Returns the
+ * report's lines.
+ * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
+ */
+export async function discardTimeline(
+  cluster: string,
+  flags: BackupSource & { readonly yes: boolean; readonly health: string | null },
+  ports: Pick<ReplayPorts, 'identity'>,
+): Promise<string[]> {
+  if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
+  const bucket = openBucket(flags)
+  const { timelines } = await listBucket(bucket)
+  const timeline = timelines.find((one) => one.cluster.startsWith(cluster))
+  if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
+  const live = timelines
+    .filter(
+      (one) => one !== timeline && one.origin === timeline.origin && listCompleteBackups(one).length > 0,
+    )
+    .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
+    .at(-1)
+  if (live === undefined)
+    throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
+  const mayBeLive =
+    flags.health === null
+      ? findSpan(timeline).endMs > findSpan(live).endMs
+      : !flags.health.includes(timeline.cluster)
+  if (mayBeLive)
+    throw new SoukError(
+      'conflict',
+      `cluster ${timeline.cluster} may be the live shop; run this on a host whose \`souk status\` names it`,
+    )
+  const facts = await describeLoss(bucket, [timeline, live], ports)
+  if (!flags.yes)
+    throw new SoukError(
+      'needs-confirmation',
+      `${facts.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
+    )
+  // Manifests go first, so that an interruption leaves no backup that lacks a part.
+  for (const objects of [timeline.full, listObjects({ ...timeline, full: [] })])
+    await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key)).catch(
+      (error: unknown) => {
+        if (!isRefused(error)) throw error
+        throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
+      },
+    )
+  return [...facts, 'its backups are deleted; the status notices that within ten minutes']
+}

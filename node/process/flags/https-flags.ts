@@ -1,0 +1,147 @@
+import { isIP } from 'node:net'
+import { domainToASCII } from 'node:url'
+import { z } from 'zod'
+import { aliasesMax } from '../../ops/certificates/state.ts'
+import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
+import { hostPort, splitHostPort } from './flag-values.ts'
+
+const letsEncryptUrl = 'https://acme-v02.api.letsencrypt.org/directory'
+
+const fixedPort = hostPort.refine((text) => splitHostPort(text).port !== 0, 'a port other than 0')
+
+const expectedName = 'a name such as shop.example, without https:// or a port'
+
+/** Parses a name in DNS into ASCII. */
+export const domainName = z
+  .string()
+  .regex(/^[^/:?#\\]+$/, expectedName)
+  .transform((text) => domainToASCII(text.replace(/\.$/, '')))
+  .pipe(
+    z
+      .string()
+      .max(253, expectedName)
+      .regex(/^([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$/, expectedName),
+  )
+
+/** The flags with which a node serves the Internet without a proxy. */
+export const httpsFlags = {
+  https: {
+    value: 'HOST:PORT',
+    help:
+      'public HTTPS address for the domain of --public-url, usually [::]:443; ' +
+      'it is closed while this node can’t serve',
+    schema: fixedPort,
+    optional: true,
+  },
+  'http-redirect': {
+    value: 'HOST:PORT',
+    help: 'public HTTP address, usually [::]:80, which answers ACME challenges and redirects to --public-url',
+    schema: fixedPort,
+    optional: true,
+  },
+  alias: {
+    value: 'NAME[,…]',
+    help:
+      'other names of the shop, such as that with www, which get ' +
+      'certificates and redirect to --public-url',
+    schema: z
+      .string()
+      .transform((text) => text.split(',').map((name) => name.trim()))
+      .pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
+    optional: true,
+  },
+  'acme-url': {
+    value: 'URL',
+    help: 'ACME directory of the certificate authority, whose terms you accept (default: Let’s Encrypt)',
+    schema: z
+      .string()
+      .refine(
+        (text) => /^https:\/\/[^\s@]{1,500}$/.test(text) && URL.canParse(text),
+        `a URL such as ${letsEncryptUrl}`,
+      ),
+    optional: true,
+  },
+  'acme-email': {
+    value: 'ADDRESS',
+    help: 'contact address for the certificate authority',
+    schema: z.email('an e-mail address'),
+    optional: true,
+  },
+  'tls-cert-file': {
+    value: 'FILE',
+    help: 'your own certificate chain (PEM), instead of ACME; SIGHUP reloads it',
+    optional: true,
+  },
+  'tls-key-file': { value: 'FILE', help: 'private key (PEM) of --tls-cert-file', optional: true },
+  'public-paths': {
+    value: 'PATH[,…]',
+    help: 'which of /cluster, /metrics and /docs need no login or API key at --https (default: none)',
+    schema: z
+      .string()
+      .transform((text) => text.split(',').map((path) => path.trim()))
+      .pipe(
+        z.array(
+          z.enum(['/cluster', '/metrics', '/docs'], '/cluster, /metrics or /docs, separated by commas'),
+        ),
+      ),
+    optional: true,
+  },
+} as const satisfies FlagTable
+
+/** The validated HTTPS configuration of a node. */
+export type HttpsConfig = NonNullable<ReturnType<typeof checkHttpsFlags>>
+
+type Given = FlagValues<typeof httpsFlags> & {
+  readonly [flag in 'publicUrl' | 'adminUrl' | 'adminHttp']: string | null
+}
+
+/**
+ * Returns the HTTPS configuration, or null without `--https`.
+ * @throws UsageError
+ */
+export function checkHttpsFlags(given: Given) {
+  const { https, httpRedirect, acmeUrl, acmeEmail, tlsCertFile, tlsKeyFile, publicPaths, alias } = given
+  if (https === null) {
+    if ((httpRedirect ?? acmeUrl ?? acmeEmail ?? tlsCertFile ?? tlsKeyFile ?? publicPaths ?? alias) === null)
+      return null
+    throw new UsageError(
+      '--http-redirect, --alias, --acme-*, --tls-* and --public-paths have no effect without --https',
+    )
+  }
+  const url = URL.parse(given.publicUrl ?? '')
+  if (url?.protocol !== 'https:')
+    throw new UsageError('--https: give --public-url too, such as https://shop.example')
+  if (https === httpRedirect) throw new UsageError('--https and --http-redirect: give different ports')
+  const name = url.hostname.replace(/^\[|[\].]$/g, '')
+  const aliases = [...new Set(alias)].filter((other) => other !== name)
+  // With --admin-http, this port serves no admin.
+  const admin = given.adminHttp === null ? URL.parse(given.adminUrl ?? '') : null
+  return {
+    name,
+    aliases,
+    /** The names besides `name` that need a certificate. */
+    otherNames: admin === null ? aliases : [...aliases, domainName.parse(admin.hostname)],
+    origin: url.origin,
+    address: splitHostPort(https),
+    redirect: httpRedirect === null ? null : splitHostPort(httpRedirect),
+    publicPaths: publicPaths ?? [],
+    files: checkSource(given, name),
+    directoryUrl: acmeUrl ?? letsEncryptUrl,
+    email: acmeEmail,
+  }
+}
+
+/** Returns the operator's files, or null for ACME. */
+function checkSource({ tlsCertFile, tlsKeyFile, acmeUrl, acmeEmail, httpRedirect }: Given, name: string) {
+  if (tlsCertFile !== null && tlsKeyFile !== null) {
+    if ((acmeUrl ?? acmeEmail) === null) return { chain: tlsCertFile, key: tlsKeyFile }
+    throw new UsageError('--acme-url and --acme-email have no effect with --tls-cert-file')
+  }
+  if ((tlsCertFile ?? tlsKeyFile) !== null)
+    throw new UsageError('--tls-cert-file and --tls-key-file: give both, or none')
+  if (isIP(name) !== 0)
+    throw new UsageError('--public-url: ACME needs a domain; for an IP address, give --tls-cert-file')
+  if (httpRedirect === null)
+    throw new UsageError('--https: give --http-redirect [::]:80 for ACME challenges, or --tls-cert-file')
+  return null
+}

@@ -1,0 +1,170 @@
+/** Orders certificates with `acme-client`, which a node loads only when it orders one. */
+
+import { generateKeyPairSync, hash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client, Order, axios } from 'acme-client'
+import { z } from 'zod'
+import {
+  orderTimeoutMs,
+  type AcmeClient,
+  type Certificate,
+  type OrderFailure,
+} from '../../ops/certificates/port.ts'
+import { exponentialDelayMs } from '../../util/timing.ts'
+import { describeError, withDeadline } from '../network/http-client.ts'
+import { parseCertificate } from './certificate.ts'
+
+/** The largest response is a chain, which has about 4 kB. */
+const responseSizeBytesMax = 64 * 1024
+const pollDelay = { minMs: 250, maxMs: 4_000 }
+
+const problemSchema = z.object({ detail: z.string() })
+
+type AcmeOptions = {
+  readonly directoryUrl: string
+  readonly email: string | null
+  readonly name: string
+  readonly timeoutMs?: number
+}
+
+function generateKey() {
+  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const { crv, kty, x, y } = publicKey.export({ format: 'jwk' })
+  const thumbprint = hash('sha256', JSON.stringify({ crv, kty, x, y }), 'base64url')
+  return { key: privateKey.export({ type: 'pkcs8', format: 'pem' }), thumbprint }
+}
+
+/**
+ * Parses Retry-After, in seconds or as a date (RFC 9110, section 10.2.3). Returns 0 if it is absent or
+ * invalid.
+ */
+function parseRetryAfterMs(text: string): number {
+  const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now()
+  return delayMs > 0 ? Math.min(delayMs, Number.MAX_SAFE_INTEGER) : 0
+}
+
+async function readText({ body }: Response): Promise<string> {
+  let bytes = Buffer.alloc(0)
+  for await (const chunk of body ?? []) {
+    bytes = Buffer.concat([bytes, chunk])
+    if (bytes.length > responseSizeBytesMax) throw new Error('the response of the CA is too large')
+  }
+  return bytes.toString()
+}
+
+/** One order, from the account to the certificate (RFC 8555, section 7.1). */
+class OrderRun {
+  readonly #options: AcmeOptions
+  #kind: OrderFailure['kind'] = 'other'
+  /** What the CA's latest response said. The library's errors carry only a text. */
+  #last = { isError: false, problem: '', retryAfterMs: 0 }
+
+  constructor(options: AcmeOptions) {
+    this.#options = options
+  }
+
+  async run(accountKey: string, signal: AbortSignal): Promise<Certificate> {
+    const { directoryUrl, name } = this.#options
+    const { default: acme } = await import('acme-client')
+    acme.axios.defaults.adapter = this.#createAdapter(signal)
+    const client = new acme.Client({ directoryUrl, accountKey })
+    await this.#logIn(client)
+    const order = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] })
+    await this.#authorize(client, order, signal)
+    const { key } = generateKey()
+    const [, request] = await acme.crypto.createCsr({ altNames: [name] }, key)
+    const finalized = await this.#poll(client, await client.finalizeOrder(order, request), signal)
+    if (finalized.status !== 'valid')
+      throw new Error(problemSchema.safeParse(finalized.error).data?.detail ?? 'the CA refused the order')
+    return parseCertificate(await client.getCertificate(finalized), key, name)
+  }
+
+  toFailure(error: unknown): OrderFailure {
+    const { isError, retryAfterMs } = this.#last
+    return { error: describeError(error), kind: this.#kind, retryAfterMs: isError ? retryAfterMs : 0 }
+  }
+
+  /**
+   * Returns the library's transport. Its default has no time limit, and sleeps for as long as Retry-After
+   * says.
+   */
+  #createAdapter(signal: AbortSignal): NonNullable<typeof axios.defaults.adapter> {
+    return async (config) => {
+      const { url = '', method = 'get', data: body = null } = config
+      const headers = {
+        'Content-Type': 'application/jose+json',
+        'User-Agent': `souk ${String(config.headers['User-Agent'])}`,
+      }
+      const options = { method, headers, body, signal, redirect: 'error' } as const
+      const response = await fetch(url, options).catch((error: Error) => {
+        throw new Error(`no connection to ${new URL(url).host}: ${describeError(error.cause ?? error)}`, {
+          cause: error,
+        })
+      })
+      const data = await readText(response)
+      this.#last = {
+        isError: !response.ok,
+        problem: /urn:ietf:params:acme:error:(\w+)/.exec(data)?.[1] ?? '',
+        retryAfterMs: parseRetryAfterMs(response.headers.get('retry-after') ?? ''),
+      }
+      const { status, statusText } = response
+      return { config, data, status, statusText, headers: Object.fromEntries(response.headers) }
+    }
+  }
+
+  /** Finds the key's account, or creates it. */
+  async #logIn(client: Client): Promise<void> {
+    const { email } = this.#options
+    const details = email === null ? {} : { contact: [`mailto:${email}`] }
+    try {
+      await client.createAccount({ onlyReturnExisting: true, ...details })
+    } catch (error) {
+      if (this.#last.problem === 'unauthorized') this.#kind = 'account'
+      if (this.#last.problem !== 'accountDoesNotExist') throw error
+      await client.createAccount({ termsOfServiceAgreed: true, ...details })
+    }
+  }
+
+  async #authorize(client: Client, order: Order, signal: AbortSignal): Promise<void> {
+    if (order.status === 'ready') return
+    const fetchChallenge = async () =>
+      (await client.getAuthorizations(order))[0]?.challenges.find(({ type }) => type === 'http-01')
+    const challenge = await fetchChallenge()
+    if (challenge === undefined) throw new Error('the CA offers no HTTP-01 challenge')
+    this.#kind = 'validation'
+    if (challenge.status === 'pending') await client.completeChallenge(challenge)
+    if ((await this.#poll(client, order, signal)).status !== 'ready')
+      throw new Error(
+        problemSchema.safeParse((await fetchChallenge())?.error).data?.detail ?? 'the validation failed',
+      )
+    this.#kind = 'other'
+  }
+
+  /** Returns the order once the CA has finished working on it. */
+  async #poll(client: Client, first: Order, signal: AbortSignal): Promise<Order> {
+    let order = first
+    for (let round = 1; ['pending', 'processing'].includes(order.status); round += 1) {
+      const delayMs = exponentialDelayMs(round, pollDelay)
+      await sleep(Math.min(pollDelay.maxMs, Math.max(delayMs, this.#last.retryAfterMs)), null, { signal })
+      order = await client.getOrder(order)
+    }
+    return order
+  }
+}
+
+/**
+ * Returns an ACME client. A process may run one order at a time, because the library's transport is global.
+ */
+export function createAcmeClient(options: Omit<AcmeOptions, 'name'>): AcmeClient {
+  return {
+    directoryUrl: options.directoryUrl,
+    createAccountKey: generateKey,
+    order: async (accountKey, name) => {
+      const order = new OrderRun({ ...options, name })
+      const issued = withDeadline(options.timeoutMs ?? orderTimeoutMs, (signal) =>
+        order.run(accountKey, signal),
+      )
+      return await issued.catch((error: unknown) => order.toFailure(error))
+    },
+  }
+}

@@ -1,0 +1,235 @@
+/** `souk restore`: inspects a backup and starts a new cluster from it. */
+
+import { statSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { clockToleranceMs } from '../../core/log/calendar.ts'
+import { listBucket, type Listing } from '../../ops/backup/bucket/keys.ts'
+import type { Bucket } from '../../ops/backup/bucket/port.ts'
+import { verifyBackup, type Summary } from '../../ops/backup/file.ts'
+import { restoreFromBucket, type RestoreChoice } from '../../ops/backup/restore/bucket-restore.ts'
+import { restore, type RestorePorts, type RestoringStores } from '../../ops/backup/restore/restore.ts'
+import { minuteMs } from '../../util/durations.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { formatCount } from '../../util/format-count.ts'
+import type { ClusterId } from '../../util/ids.ts'
+import { findNewestBackup, listBeaconClusters, readErasedIds } from '../backup/backup-directory.ts'
+import type { BackupKey } from '../backup/backup-key.ts'
+import { openBackupFile, openSource } from '../backup/backup-source.ts'
+import { chooseCopy, type restoreFlags, type S3Flags } from '../flags/backup-flags.ts'
+import { UsageError, type FlagValues } from '../flags/command-line.ts'
+import { getImageDirectory, createImageWriter } from '../storage/image-directory.ts'
+import { RestoreWorkspace } from './restore-workspace.ts'
+
+/** How often a restore starts over because a running shop has changed the bucket under it. */
+const attemptsMax = 3
+
+type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'>
+type Destination = { readonly data: string | null; readonly yes: boolean }
+
+function formatTime(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+}
+
+function formatAge(ms: number): string {
+  const minutes = Math.max(0, Math.round(ms / minuteMs))
+  const units = [
+    [1_440, 'day'],
+    [60, 'hour'],
+  ] as const
+  const [size, unit] = units.find(([length]) => minutes >= 2 * length) ?? [1, 'minute']
+  return formatCount(Math.floor(minutes / size), unit)
+}
+
+/** Describes what a backup contains and lacks, one statement per line. */
+export function describeBackup(summary: Summary, nowMs: number): string[] {
+  const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
+  const { images, missingImages, unreached } = summary
+  const age =
+    atMs > nowMs + clockToleranceMs
+      ? 'which is in the future by this clock'
+      : `${formatAge(nowMs - atMs)} old`
+  const lines = [
+    `a backup of ${formatTime(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
+    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, ` +
+      `catalog version: ${catalogVersion}, images: ${images}`,
+    newestOrder === null
+      ? 'not in it: all orders, and whatever else changed after that time'
+      : `not in it: orders after ${newestOrder}, and whatever else changed after that time`,
+  ]
+  if (unreached.length > 0)
+    lines.push(`not in it: changes of carts that were only on ${unreached.join(', ')}, which did not respond`)
+  if (missingImages > 0)
+    lines.push(`incomplete: images that are in use and that no live member had: ${missingImages}`)
+  return lines
+}
+
+/**
+ * Verifies a backup file and restores it into `directory` as a new cluster. With a null `directory`, only
+ * verifies. Returns the report's lines.
+ * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
+ */
+export async function restoreFile(
+  path: string,
+  directory: string | null,
+  ports: ProcessPorts,
+  key: BackupKey | null = null,
+): Promise<string[]> {
+  using workspace = new RestoreWorkspace(directory)
+  using files = new DisposableStack()
+  const backup = verifyBackup(await openBackupFile({ path, key }, workspace, files))
+  const facts = describeBackup(backup.summary, ports.nowMs)
+  if (directory === null) return facts
+  const erased = readErasedIds(dirname(path))
+  const listReplaced = (origin: ClusterId) => listBeaconClusters(dirname(path), origin)
+  const storeImage = createImageWriter(getImageDirectory(workspace.directory))
+  const stores = restore(backup, workspace.directory, { ...ports, erased, storeImage, listReplaced })
+  const nextSteps = closeRestored(stores, erased.length)
+  workspace.commit()
+  return [...facts, ...nextSteps]
+}
+
+/** Returns the path of a file, or of a directory's newest backup. */
+function findFile(path: string): string {
+  const found = statSync(path).isDirectory() ? findNewestBackup(path) : path
+  if (found === null) throw new SoukError('not-found', `${path} holds no backup`)
+  return found
+}
+
+/** Closes the databases of a restore, and returns what the operator must know and do next. */
+function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
+  const clusterId = stores.log.identity().clusterId
+  const next = stores.shop.orders.newestNumber()
+  const { isCopy } = stores.shop.timelines.current()!
+  stores.close(true)
+  const start = 'start this node as usual, and all others with empty directories'
+  if (isCopy)
+    return [
+      `restored as cluster ${clusterId}, a copy: it sends nothing, takes ` +
+        'no online payments and writes no backups',
+      'it holds personal data that no later erasure reaches, so delete it when you are done',
+      start,
+    ]
+  return [
+    ...(erasedCount > 0
+      ? [`accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`]
+      : []),
+    `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
+    'compare the payments since that time with your payment provider: ' +
+      'orders that are not in the backup may have been paid',
+    'older orders wait at /admin/orders/review until staff release them; ' +
+      'e-mails that were waiting are not sent',
+    'API keys that were revoked since that time work again: revoke them once more',
+    'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',
+    start,
+  ]
+}
+
+async function restoreListed(
+  bucket: Bucket,
+  listing: Listing,
+  choice: RestoreChoice & Destination,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  const { data, yes, toMs } = choice
+  using workspace = new RestoreWorkspace(data)
+  const { directory, headDirectory, createFile } = workspace
+  const isKept = data !== null && (toMs === null || yes)
+  const storeImage = isKept ? createImageWriter(getImageDirectory(directory)) : () => undefined
+  const { stores, summary, lostOrders, erasedCount, notes } = await restoreFromBucket(
+    bucket,
+    listing,
+    choice,
+    { ...ports, directory, headDirectory, createFile, storeImage },
+  )
+  const nextSteps = closeRestored(stores, erasedCount)
+  const loss =
+    `this restore loses ${formatCount(lostOrders.length, 'order')}, and later payments, ` +
+    'shipments and other changes'
+  const facts = [
+    ...describeBackup(summary, ports.nowMs),
+    ...notes,
+    ...(toMs === null && lostOrders.length === 0 ? [] : [loss, ...lostOrders.map((line) => `  ${line}`)]),
+  ]
+  if (data === null) return facts
+  if (!isKept)
+    throw new SoukError(
+      'needs-confirmation',
+      `${facts.join('\n')}\nNothing was changed. To go back to that time, repeat with --yes`,
+    )
+  workspace.commit()
+  return [...facts, ...nextSteps]
+}
+
+async function restoreBucket(
+  bucket: Bucket,
+  choice: RestoreChoice & Destination,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  let listing = await listBucket(bucket)
+  for (let attempt = 1; ; attempt += 1)
+    try {
+      return await restoreListed(bucket, listing, choice, ports)
+    } catch (error) {
+      if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
+      const before = listing
+      listing = await listBucket(bucket)
+      if (isDeepStrictEqual(listing, before)) throw error
+    }
+}
+
+/**
+ * Runs `souk restore` for a file, a directory, a bucket or a recovery file, and returns the report's lines.
+ * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or
+ * damaged object.
+ */
+export async function restoreFrom(
+  source: string,
+  flags: FlagValues<typeof restoreFlags> & S3Flags & Destination,
+  processPorts: ProcessPorts,
+): Promise<string[]> {
+  const ports = { ...processPorts, isCopy: flags.data === null || chooseCopy(flags) }
+  const opened = openSource(source, flags)
+  if (opened.kind === 'path') {
+    if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
+      throw new UsageError(
+        '--to, --cluster and --allow-incomplete need an s3:// URL: a file holds one moment',
+      )
+    return await restoreFile(findFile(opened.path), flags.data, ports, opened.key)
+  }
+  if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
+    throw new UsageError('--to: that time is in the future')
+  const facts = await restoreBucket(opened.versioned, { ...flags, toMs: flags.to, checksAll: false }, ports)
+  const note = 'deleted objects were not looked for, because the key or the server does not list versions'
+  return opened.lacksVersions() ? facts.toSpliced(1, 0, note) : facts
+}
+
+/**
+ * Runs `souk backup verify`: restores a bucket, a file or a directory's newest backup into a temporary
+ * directory, and returns what it contains.
+ * @throws As `restoreFrom` does.
+ */
+export async function verifyRestorable(
+  source: string,
+  flags: S3Flags & Pick<RestoreChoice, 'cluster'>,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  const opened = openSource(source, flags)
+  if (opened.kind === 'bucket') {
+    const choice = {
+      cluster: flags.cluster,
+      toMs: null,
+      allowIncomplete: false,
+      checksAll: true,
+      data: null,
+      yes: false,
+    }
+    return await restoreBucket(opened.current, choice, ports)
+  }
+  using workspace = new RestoreWorkspace(null)
+  const facts = await restoreFile(findFile(opened.path), workspace.directory, ports, opened.key)
+  return facts.slice(
+    0,
+    facts.findIndex((fact) => fact.startsWith('restored as')),
+  )
+}

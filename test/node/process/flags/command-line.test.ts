@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest'
+import { parseCommandLine, toVariables } from '../../../../node/process/flags/command-line.ts'
+
+const flags = { 'disable-budgets': { help: '' } }
+
+test('an empty value turns a switch off, although its variable is set', () => {
+  const [args, environment] = [['--disable-budgets='], { SOUK_DISABLE_BUDGETS: '1' }]
+  expect(toVariables(flags, args, environment)).toEqual({ SOUK_DISABLE_BUDGETS: '' })
+  expect(parseCommandLine({ flags, operands: [] }, args, environment).flags).toEqual({
+    disableBudgets: false,
+  })
+})

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { presets } from '../../node/util/theme/presets.ts'
+import { presets } from '../../node/shop/theme/schema/presets.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../fixtures/shop.ts'
 import { putSnippets } from '../fixtures/snippets.ts'
 import { needs } from '../harness/requirements.ts'

@@ -17,6 +17,9 @@ type Layer = {
   readonly usesNode?: true
 }
 
+/** The schema of a theme. The layout of every page depends on it, so it is a layer below the modules. */
+const themeSchema = 'node/shop/theme/schema/'
+
 const httpFolders = ['', 'ops/', 'shop/', 'core/', 'i18n/']
 const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/
 
@@ -53,6 +56,7 @@ const layers: readonly Layer[] = [
   { path: 'node/modules.ts' },
   ...moduleLayers.filter(({ path }) => path.startsWith('node/ops/')),
   ...moduleLayers.filter(({ path }) => path.startsWith('node/shop/')),
+  { path: themeSchema },
   { path: 'crdt/', packages: /^yjs$/ },
   { path: 'node/core/' },
   { path: 'node/core/state/', packages: /^better-sqlite3$/, usesNode: true },
@@ -231,7 +235,7 @@ export const pureFiles = [
   'shop/payments/sessions',
   'shop/staff-orders/plan',
 ].map((name) => `node/${name}.ts`)
-const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
+const alwaysPure = nodeFiles('(core/raft|shop/theme/schema|util)/.+', '.+/(commands|apply|digest)')
 
 /**
  * Whether a file must compute the same results on every node. It may import only other pure files, values and
@@ -288,7 +292,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
   if (moduleImports.has(to.path) && moduleImports.get(from.path)?.includes(to.path) === false)
     return `${to.path} is not among the module's needs`
   if (path.startsWith('crdt/') && target.startsWith('node/core/')) return 'crdt/ is independent of the core'
-  if (path.startsWith('http/core/') && /^node\/(shop|ops)\//.test(target))
+  if (path.startsWith('http/core/') && /^node\/(shop|ops)\//.test(target) && to.path !== themeSchema)
     return 'http/core/ knows the modules only by the types of node/api.ts'
   if (
     path.startsWith('http/') &&

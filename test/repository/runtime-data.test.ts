@@ -34,7 +34,7 @@ test('nothing formats or sorts by the locale of the host', () => {
 test('the replicated modules use neither Intl nor the local time zone', () => {
   const local = /\bIntl\b|\btoLocale|Temporal\.Now|\.get(FullYear|Month|Date|Day|Hours|TimezoneOffset)\(/
   // The schema of a setting checks a locale. No command runs it.
-  expect(findFiles(replicated, local)).toEqual(['node/util/theme/brand.ts'])
+  expect(findFiles(replicated, local)).toEqual(['node/shop/theme/schema/brand.ts'])
 })
 
 test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {

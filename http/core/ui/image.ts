@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import type { Theme } from '../../../node/shop/theme/schema/theme.ts'
 import {
   type FocalPoint,
   formatResizedImageUrl,
@@ -6,7 +7,6 @@ import {
   imageWidths,
   type ImageUrlParts,
 } from '../../../node/util/image.ts'
-import type { Theme } from '../../../node/util/theme/theme.ts'
 import type { Html } from './layouts/layout.ts'
 
 /** The `sizes` attribute for each use of an image. */

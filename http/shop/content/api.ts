@@ -7,8 +7,8 @@ import {
   contentPageSchema,
 } from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
+import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/shop/theme/schema/brand.ts'
 import { brandSetting } from '../../../node/shop/theme/settings.ts'
-import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/util/theme/brand.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
 import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'

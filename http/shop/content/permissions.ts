@@ -4,12 +4,12 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { type Brand, listLogoErrors } from '../../../node/shop/theme/schema/brand.ts'
+import { onlyOwners, listChangedPaymentTexts } from '../../../node/shop/theme/schema/payment-texts.ts'
 import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
 import { withValues } from '../../../node/util/message.ts'
-import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
-import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { requireFreshLogin } from '../../core/routes/fresh-login.ts'

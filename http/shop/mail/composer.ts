@@ -1,6 +1,6 @@
 import { mailSetting, type Attachment, type ComposeMail } from '../../../node/shop/mail/mail.ts'
+import type { ResolvedBrand } from '../../../node/shop/theme/schema/brand.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { ResolvedBrand } from '../../../node/util/theme/brand.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import type { Block, MailRule } from '../../core/ui/mail/content.ts'

@@ -5,8 +5,8 @@
 
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { resolveBrand } from '../../../node/shop/theme/schema/brand.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import { resolveBrand } from '../../../node/util/theme/brand.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineSlot } from '../../core/slots.ts'
 import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'

@@ -1,8 +1,13 @@
 /** Changes the draft of the theme in the name of a staff member, and publishes it. */
 
+import { presets } from '../../../node/shop/theme/schema/presets.ts'
+import {
+  applyFields,
+  type Theme,
+  type ThemeField,
+  type ThemeFields,
+} from '../../../node/shop/theme/schema/theme.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
-import { presets } from '../../../node/util/theme/presets.ts'
-import { applyFields, type Theme, type ThemeField, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'

@@ -2,8 +2,6 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
-import { themeSetting } from '../../../node/shop/theme/settings.ts'
-import { lengthsMax, trimmed } from '../../../node/util/theme/fields.ts'
 import {
   createSection,
   imageSchema,
@@ -11,7 +9,9 @@ import {
   linkSchema,
   listSectionCollections,
   type Section,
-} from '../../../node/util/theme/sections.ts'
+} from '../../../node/shop/theme/schema/sections.ts'
+import { themeSetting } from '../../../node/shop/theme/settings.ts'
+import { lengthsMax, trimmed } from '../../../node/util/content-fields.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
 import { checkChanges } from '../../core/ui/theme/checks.ts'
 

@@ -1,13 +1,13 @@
 /** Schemas, limits and revisions of collections. */
 
 import { z } from 'zod'
+import { lengthsMax, defineImageSchema, trimmed } from '../../util/content-fields.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import { nested, withValues } from '../../util/message.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
-import { lengthsMax, defineImageSchema, trimmed } from '../../util/theme/fields.ts'
 import type { Product } from '../catalog/product.ts'
 import { defineRecords } from '../records/kind.ts'
 import type { ProductQuery, ScopeFilter } from '../search/product-query.ts'

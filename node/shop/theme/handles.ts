@@ -1,9 +1,9 @@
 /** The places where a theme names products, collections and pages. */
 
+import { lengthsMax } from '../../util/content-fields.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import { lengthsMax } from '../../util/theme/fields.ts'
-import { listSectionCollections, type Section } from '../../util/theme/sections.ts'
-import type { ThemeFields } from '../../util/theme/theme.ts'
+import { listSectionCollections, type Section } from './schema/sections.ts'
+import type { ThemeFields } from './schema/theme.ts'
 
 /** The first segment of the URLs of what a theme can name. */
 type Kind = 'products' | 'collections' | 'pages'

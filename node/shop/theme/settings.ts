@@ -1,9 +1,9 @@
 /** The settings that hold the brand and the theme. */
 
-import { brandSchema, type Brand } from '../../util/theme/brand.ts'
-import { themeBody, type ThemeFields } from '../../util/theme/theme.ts'
 import type { Setting } from '../settings/setting.ts'
 import { mapHandles } from './handles.ts'
+import { brandSchema, type Brand } from './schema/brand.ts'
+import { themeBody, type ThemeFields } from './schema/theme.ts'
 
 /** The brand that staff have set. */
 export const brandSetting: Setting<Brand> = {

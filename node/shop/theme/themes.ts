@@ -3,8 +3,15 @@ import type { FieldError } from '../../util/field-errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { isSameJson } from '../../util/json.ts'
 import { withValues } from '../../util/message.ts'
-import type { Brand } from '../../util/theme/brand.ts'
-import { listChangedPaymentTexts } from '../../util/theme/payment-texts.ts'
+import { collectionRecords } from '../collections/collection.ts'
+import { pageRecords } from '../content/content-page.ts'
+import type { Batch } from '../records/batch.ts'
+import type { RecordService } from '../records/records.ts'
+import type { Setting } from '../settings/setting.ts'
+import type { SettingsService } from '../settings/settings.ts'
+import { followCollection, followPage } from './handles.ts'
+import type { Brand } from './schema/brand.ts'
+import { listChangedPaymentTexts } from './schema/payment-texts.ts'
 import {
   applyFields,
   checkTheme,
@@ -14,14 +21,7 @@ import {
   type ThemeField,
   type ThemeFields,
   type ThemeSources,
-} from '../../util/theme/theme.ts'
-import { collectionRecords } from '../collections/collection.ts'
-import { pageRecords } from '../content/content-page.ts'
-import type { Batch } from '../records/batch.ts'
-import type { RecordService } from '../records/records.ts'
-import type { Setting } from '../settings/setting.ts'
-import type { SettingsService } from '../settings/settings.ts'
-import { followCollection, followPage } from './handles.ts'
+} from './schema/theme.ts'
 import {
   brandDefaultsSetting,
   brandSetting,

@@ -2,7 +2,7 @@
 
 import type { html } from 'hono/html'
 import type { NodeApi } from '../../../../node/api.ts'
-import type { Link } from '../../../../node/util/theme/sections.ts'
+import type { Link } from '../../../../node/shop/theme/schema/sections.ts'
 import type { Permission } from '../../auth/roles.ts'
 import type { HeaderList } from '../../routes/responses.ts'
 import type { AssetSource } from '../assets/sources.ts'

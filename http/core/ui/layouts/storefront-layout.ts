@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { Link } from '../../../../node/util/theme/sections.ts'
+import type { Link } from '../../../../node/shop/theme/schema/sections.ts'
 import type { SharedContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
 import { itemList } from '../components.ts'

@@ -3,7 +3,7 @@
  * stylesheets.
  */
 
-import type { Theme } from '../../../../node/util/theme/theme.ts'
+import type { Theme } from '../../../../node/shop/theme/schema/theme.ts'
 import { escapeHtml } from '../format.ts'
 import { type Colors, computePalette, computePalettes } from '../theme/colors.ts'
 import { getColorScheme } from '../theme/styles.ts'

@@ -1,15 +1,15 @@
 import type { NodeApi } from '../../../../node/api.ts'
-import { isCountry } from '../../../../node/util/countries.ts'
-import { LruMap } from '../../../../node/util/lru.ts'
-import { trackValue } from '../../../../node/util/read-set.ts'
-import type { ResolvedBrand } from '../../../../node/util/theme/brand.ts'
+import type { ResolvedBrand } from '../../../../node/shop/theme/schema/brand.ts'
 import {
   splitFields,
   type Theme,
   type ThemeFields,
   resolveTheme,
   type ThemeSources,
-} from '../../../../node/util/theme/theme.ts'
+} from '../../../../node/shop/theme/schema/theme.ts'
+import { isCountry } from '../../../../node/util/countries.ts'
+import { LruMap } from '../../../../node/util/lru.ts'
+import { trackValue } from '../../../../node/util/read-set.ts'
 import { getAdminLanguage } from '../i18n/admin.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'

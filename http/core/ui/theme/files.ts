@@ -1,10 +1,10 @@
 /** Reads the files of a theme, as the `--theme` directory and an exported archive have them. */
 
+import { type Brand, brandBody, logoExtensions, logoFiles } from '../../../../node/shop/theme/schema/brand.ts'
+import { splitFields, themeBody, type ThemeFields } from '../../../../node/shop/theme/schema/theme.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { withValues } from '../../../../node/util/message.ts'
-import { type Brand, brandBody, logoExtensions, logoFiles } from '../../../../node/util/theme/brand.ts'
-import { splitFields, themeBody, type ThemeFields } from '../../../../node/util/theme/theme.ts'
 import { check, decodeText, parseJson } from '../../routes/input.ts'
 import { checkBrand } from './checks.ts'
 

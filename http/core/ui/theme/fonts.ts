@@ -1,6 +1,6 @@
 /** The fonts that Souk brings. All are under the SIL Open Font License, and served by the shop itself. */
 
-import type { builtInFontNames } from '../../../../node/util/theme/theme.ts'
+import type { builtInFontNames } from '../../../../node/shop/theme/schema/theme.ts'
 import { type AssetSource, defineAsset } from '../assets/sources.ts'
 
 const sans = "system-ui,'Segoe UI',Roboto,'Helvetica Neue',Arial,sans-serif"

@@ -1,11 +1,11 @@
 /** Turns an SVG logo into pixels, so that pages, invoices and e-mails all show what the merchant has seen. */
 
 import { Thread } from '../../../../node/core/thread.ts'
+import type { Brand } from '../../../../node/shop/theme/schema/brand.ts'
 import { Semaphore } from '../../../../node/util/concurrency.ts'
 import { isSoukError, SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { isSameJson } from '../../../../node/util/json.ts'
-import type { Brand } from '../../../../node/util/theme/brand.ts'
 
 type Logos = Pick<Brand, 'logo' | 'darkLogo'>
 

@@ -1,7 +1,7 @@
 /** Turns a theme into CSS. docs/extending/theme.md lists the custom properties, which never change. */
 
-import type { ResolvedBrand } from '../../../../node/util/theme/brand.ts'
-import type { Theme } from '../../../../node/util/theme/theme.ts'
+import type { ResolvedBrand } from '../../../../node/shop/theme/schema/brand.ts'
+import type { Theme } from '../../../../node/shop/theme/schema/theme.ts'
 import { escapeHtml } from '../format.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'

@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs'
 import { initWasm, Resvg } from '@resvg/resvg-wasm'
 import { lowerThreadPriority, serve } from '../../../../node/core/thread.ts'
+import { logoFiles } from '../../../../node/shop/theme/schema/brand.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { logoFiles } from '../../../../node/util/theme/brand.ts'
 
 lowerThreadPriority()
 

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { Cover } from '../../../../node/shop/collections/collection.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { field, type FormState, checkbox } from '../../../core/ui/forms/fields.ts'

@@ -8,9 +8,9 @@ import {
   type Collection,
 } from '../../../../node/shop/collections/collection.ts'
 import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { slugify } from '../../../core/ui/format.ts'

@@ -4,8 +4,8 @@ import {
   type Collection,
   requireFound,
 } from '../../../../node/shop/collections/collection.ts'
+import { listSectionCollections } from '../../../../node/shop/theme/schema/sections.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
-import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'

@@ -9,9 +9,9 @@ import {
   toCollectionQuery,
 } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { collectionPath } from '../../../core/paths.ts'

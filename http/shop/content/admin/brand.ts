@@ -1,9 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
-import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { findTypeMismatch } from '../../../../node/util/image-types.ts'
 import {
   brandFormSizeBytesMax,
   resolveBrand,
@@ -13,7 +9,11 @@ import {
   logoTypes,
   type Brand,
   type ResolvedBrand,
-} from '../../../../node/util/theme/brand.ts'
+} from '../../../../node/shop/theme/schema/brand.ts'
+import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { findTypeMismatch } from '../../../../node/util/image-types.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { hidden, notice } from '../../../core/ui/components.ts'

@@ -3,9 +3,9 @@
  */
 
 import { html } from 'hono/html'
+import { brandFormSizeBytesMax } from '../../../../node/shop/theme/schema/brand.ts'
+import { isPaymentText } from '../../../../node/shop/theme/schema/payment-texts.ts'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
-import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
-import { isPaymentText } from '../../../../node/util/theme/payment-texts.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { queryTextLengthMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'

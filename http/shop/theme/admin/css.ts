@@ -1,10 +1,10 @@
 /** The form for `theme.css` and the font files. */
 
 import { html } from 'hono/html'
+import { brandFormSizeBytesMax } from '../../../../node/shop/theme/schema/brand.ts'
+import { type Theme, themeBody, themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
-import { type Theme, themeBody, themeLimits } from '../../../../node/util/theme/theme.ts'
 import { check } from '../../../core/routes/input.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'

@@ -1,9 +1,9 @@
 /** The inputs for links: a single one, and a list with two levels. */
 
 import { html } from 'hono/html'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
-import { hrefSchema, type Link } from '../../../../node/util/theme/sections.ts'
-import { themeLimits } from '../../../../node/util/theme/theme.ts'
+import { hrefSchema, type Link } from '../../../../node/shop/theme/schema/sections.ts'
+import { themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { fieldError, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'

@@ -1,7 +1,7 @@
 /** The form for the announcement bar, the header's menu and the footer's columns. */
 
 import { html } from 'hono/html'
-import { themeBody, themeLimits } from '../../../../node/util/theme/theme.ts'
+import { themeBody, themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'

@@ -2,8 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
-import { type Theme, themeBody, themeLimits } from '../../../../node/util/theme/theme.ts'
+import { type Theme, themeBody, themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'

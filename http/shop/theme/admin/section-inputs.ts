@@ -1,8 +1,8 @@
 /** The inputs of each type of section. */
 
 import { html } from 'hono/html'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
-import { type Section, sectionItemsMax } from '../../../../node/util/theme/sections.ts'
+import { type Section, sectionItemsMax } from '../../../../node/shop/theme/schema/sections.ts'
+import { lengthsMax } from '../../../../node/util/content-fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { select } from '../../../core/ui/components.ts'
 import { type Choice, fieldError, fieldGroup, type FormState } from '../../../core/ui/forms/fields.ts'

@@ -1,10 +1,6 @@
 /** The pages that list, add, move, edit and delete the sections of the home page and of content pages. */
 
 import { html } from 'hono/html'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { withValues } from '../../../../node/util/message.ts'
-import { requireRevision } from '../../../../node/util/revisions.ts'
 import {
   createSection,
   isHero,
@@ -12,7 +8,11 @@ import {
   sectionSchema,
   sectionsMax,
   withIds,
-} from '../../../../node/util/theme/sections.ts'
+} from '../../../../node/shop/theme/schema/sections.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { withValues } from '../../../../node/util/message.ts'
+import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { Permission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'

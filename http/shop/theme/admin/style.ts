@@ -1,9 +1,9 @@
 /** The form for fonts, colors, corners and photos, and the presets that fill it. */
 
 import { html } from 'hono/html'
+import { presets } from '../../../../node/shop/theme/schema/presets.ts'
+import { type Theme, themeBody } from '../../../../node/shop/theme/schema/theme.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
-import { presets } from '../../../../node/util/theme/presets.ts'
-import { type Theme, themeBody } from '../../../../node/util/theme/theme.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'

@@ -3,8 +3,8 @@
  */
 
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
-import type { Link } from '../../../../node/util/theme/sections.ts'
-import { themeLimits } from '../../../../node/util/theme/theme.ts'
+import type { Link } from '../../../../node/shop/theme/schema/sections.ts'
+import { themeLimits } from '../../../../node/shop/theme/schema/theme.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'

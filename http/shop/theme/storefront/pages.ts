@@ -1,9 +1,9 @@
 /** The home page and the content pages, which are made of sections. */
 
 import { html } from 'hono/html'
+import { type Hero, isHero, type Section } from '../../../../node/shop/theme/schema/sections.ts'
+import { defaultTheme, type Theme } from '../../../../node/shop/theme/schema/theme.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { type Hero, isHero, type Section } from '../../../../node/util/theme/sections.ts'
-import { defaultTheme, type Theme } from '../../../../node/util/theme/theme.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'

@@ -3,13 +3,13 @@
 import { html } from 'hono/html'
 import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
-import type { Handle } from '../../../../node/util/ids.ts'
 import {
   type Hero,
   type Section,
   sectionItemsMax,
   type SectionOf,
-} from '../../../../node/util/theme/sections.ts'
+} from '../../../../node/shop/theme/schema/sections.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { itemList } from '../../../core/ui/components.ts'

@@ -1,7 +1,7 @@
 /** The theme's forms, as a browser without JavaScript submits them. */
 
 import { expect, test } from 'vitest'
-import { presets } from '../../../../node/util/theme/presets.ts'
+import { presets } from '../../../../node/shop/theme/schema/presets.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { createPhoto, put } from '../collections/client.ts'

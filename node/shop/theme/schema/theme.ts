@@ -1,11 +1,11 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
 import { z } from 'zod'
-import { type FieldError, requireValid } from '../field-errors.ts'
-import { omitUndefined, text } from '../id-schemas.ts'
-import { withValues } from '../message.ts'
+import { lengthsMax, trimmed } from '../../../util/content-fields.ts'
+import { type FieldError, requireValid } from '../../../util/field-errors.ts'
+import { omitUndefined, text } from '../../../util/id-schemas.ts'
+import { withValues } from '../../../util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
-import { lengthsMax, trimmed } from './fields.ts'
 import { presets } from './presets.ts'
 import {
   createSection,

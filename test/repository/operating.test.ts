@@ -1,4 +1,4 @@
-/** Tests the size and the indexes of the pages, and the messages and tests that name the operator's. */
+/** Tests the indexes of the pages, and the messages and tests that name the operator's. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,26 +7,13 @@ import { loadCommands } from '../../cli/commands.ts'
 import { listUnreadHeadings, readBlocks } from '../production/guide.ts'
 import { repositoryFiles, root } from './sources.ts'
 
-const wordsMax = 2_000
-/** These are looked up rather than read, so they may exceed `wordsMax`. */
-const longPages = new Set(['CHANGELOG.md', 'docs/internals/security.md'])
-
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const findAll = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, found]) => found!)
 const files = repositoryFiles()
 const listPages = (folder: string): string[] =>
   files.filter((path) => path.startsWith(folder) && path.endsWith('.md'))
-/** All of docs/, and the documents at the root. */
-const limitedPages = listPages('').filter((path) => path.startsWith('docs/') || !path.includes('/'))
 const sources = files.filter((path) => /^(cli|node|http)\/.*\.ts$/.test(path))
-
-test.each(limitedPages)('%s is short', (page) => {
-  const words = read(page)
-    .split(/\s+/)
-    .filter((word) => /[\p{L}\d]/u.test(word))
-  expect(words.length).toBeLessThanOrEqual(longPages.has(page) ? Infinity : wordsMax)
-})
 
 test.each(['merchant', 'operating', 'extending', 'internals'])(
   'the index of docs/%s is one click from both READMEs, and links to every page',

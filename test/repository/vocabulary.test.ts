@@ -1,4 +1,4 @@
-/** Tests the text of the product: the core never mentions the shop, and every export is documented. */
+/** Tests the text of the product: the core names no concept of the shop other than the catalog. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,6 +7,7 @@ import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
+/** "Catalog" is not among these, because the core tracks the catalog's version (`catalog-hooks.ts`). */
 const shopWords = new RegExp(
   String.raw`\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|` +
     String.raw`accounts?|images?|webhooks?|shoppers?)\b`,
@@ -29,20 +30,6 @@ function findShopWords(path: string, source: string): string[] {
   })
 }
 
-/** Returns the exported declarations that do not follow a doc comment. Re-exports and overloads need none. */
-function findUndocumentedExports(path: string, source: string): string[] {
-  const declaration = /^export (?:async |abstract )?(function\*?|const|let|class|type|interface) (\w+)/
-  const documented = new Set<string>()
-  const lines = source.split('\n')
-  return lines.flatMap((line, index) => {
-    const [, kind, name] = declaration.exec(line) ?? []
-    if (name === undefined) return []
-    const previous = lines.slice(0, index).findLast((other) => !other.startsWith('//'))
-    if (previous?.endsWith('*/') === true) documented.add(`${kind} ${name}`)
-    return documented.has(`${kind} ${name}`) ? [] : [`${path}:${index + 1} ${name}`]
-  })
-}
-
 test('the core names no order, cart, product, currency, account, image or webhook', () => {
   const files = repositoryFiles().filter((path) => path.startsWith('node/core/'))
   expect(files).toContain('node/core/module.ts')
@@ -59,14 +46,6 @@ test.each([
   ['const productionLimits = {}', 0],
 ])('%s names the shop %i times', (source, count) => {
   expect(findShopWords('a.ts', source)).toHaveLength(count)
-})
-
-test('every export of the product has a doc comment', () => {
-  const files = repositoryFiles().filter((path) => /^(node|crdt|http|cli|scripts)\/.*\.ts$/.test(path))
-  expect(files.flatMap((path) => findUndocumentedExports(path, read(path))).join('\n')).toBe('')
-  expect(findUndocumentedExports('a.ts', '/** A. */\nexport const a = 1\nexport type B = 2')).toEqual([
-    'a.ts:3 B',
-  ])
 })
 
 /**

@@ -33,7 +33,7 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     throw new UsageError(
       'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
     )
-  const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/main.ts')
+  const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/offline.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
   const isBucket = source.startsWith('s3:') || isRecoveryFile(source)
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
@@ -75,7 +75,7 @@ export const command = defineCommand({
   async run({ flags, operands: [path = '', source] }) {
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
     if (path === 'discard') {
-      const { createRestorePorts, discardTimeline } = await import('../../node/main.ts')
+      const { createRestorePorts, discardTimeline } = await import('../../node/offline.ts')
       const view = await ClusterClient.fromFlags(flags).tryFetchStatus()
       const health = view?.condition.troubles.map(({ sentence }) => sentence).join(' ') ?? null
       const facts = await discardTimeline(source ?? '', { ...flags, health }, createRestorePorts())
@@ -87,7 +87,7 @@ export const command = defineCommand({
     const key = readBackupKey(flags.backupKeyFile)
     const client = ClusterClient.fromFlags(flags)
     const { pieces } = await client.download('/api/admin/backup', timeoutMs)
-    const { createRestorePorts, restoreFile } = await import('../../node/main.ts')
+    const { createRestorePorts, restoreFile } = await import('../../node/offline.ts')
     let facts: string[] = []
     await saveFile(path, key?.encrypt(pieces) ?? pieces, async (partial) => {
       facts = await restoreFile(partial, null, createRestorePorts(), key)

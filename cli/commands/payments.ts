@@ -37,7 +37,7 @@ export const command = defineCommand({
   async run({ flags, operands: [action, wanted] }) {
     if (action !== 'check') throw new UsageError(`${action} is not check`)
     checkGatewayFlags(flags)
-    const { checkSandbox, openGateways } = await import('../../node/main.ts')
+    const { checkSandbox, openGateways } = await import('../../node/offline.ts')
     const files = flags.extension?.split(',') ?? []
     const ports = (await openGateways(flags, files)).filter(({ definition: { id } }) => id === (wanted ?? id))
     if (ports.length === 0)

@@ -18,7 +18,7 @@ export const command = defineCommand({
     ...s3Flags,
   },
   async run({ flags }) {
-    const { recoverNode } = await import('../../node/main.ts')
+    const { recoverNode } = await import('../../node/offline.ts')
     print((await recoverNode(flags)).trimEnd())
   },
 })

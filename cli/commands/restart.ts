@@ -28,7 +28,7 @@ export const command = defineCommand({
   },
   async run({ flags }) {
     if (flags.check) {
-      const { findDirectoryRefusal } = await import('../../node/main.ts')
+      const { findDirectoryRefusal } = await import('../../node/offline.ts')
       const directory = readDataDirectory()
       const refusal = findDirectoryRefusal(directory)
       if (refusal !== null) throw new CliError(`${directory}: ${refusal}`)

@@ -24,7 +24,7 @@ export const command = defineCommand({
     json: { help: 'print JSON' },
   },
   async run({ flags, operands: [source = ''] }) {
-    const { createRestorePorts, readCurrency, restoreFrom } = await import('../../node/main.ts')
+    const { createRestorePorts, readCurrency, restoreFrom } = await import('../../node/offline.ts')
     const facts = await restoreFrom(source, flags, createRestorePorts())
     const currency = flags.data && readCurrency(flags.data)
     if (flags.data !== null) inheritOwner(flags.data)

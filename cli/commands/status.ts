@@ -101,7 +101,7 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
 /** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
 async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
-  const { peekStaleReason } = await import('../../node/main.ts')
+  const { peekStaleReason } = await import('../../node/offline.ts')
   const reason = peekStaleReason(readDataDirectory())
   if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
 }

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, normalize } from 'node:path'
-import { readReloadableConfig, peekClusterId } from '../../node/main.ts'
+import { readReloadableConfig, peekClusterId } from '../../node/offline.ts'
 import { formatRecoveryFile } from '../../node/process/backup/recovery-file.ts'
 import { UsageError, type Variables } from '../../node/process/flags/command-line.ts'
 import { parseFlags, type NodeFlags } from '../../node/process/flags/flags.ts'

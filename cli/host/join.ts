@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net'
-import { requestEnrollment } from '../../node/main.ts'
+import { requestEnrollment } from '../../node/offline.ts'
 import { splitHostPort } from '../../node/process/flags/flag-values.ts'
 import {
   EnrollmentClient,

@@ -1,7 +1,7 @@
 /** Changes the shared settings of the other members' hosts, through their nodes. */
 
 import { randomBytes } from 'node:crypto'
-import { requestEnrollment } from '../../node/main.ts'
+import { requestEnrollment } from '../../node/offline.ts'
 import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { ChangeClient, type Progress } from '../../node/process/hosts/setting-changes.ts'
 import type { Keyring } from '../../node/process/secrets/keyring.ts'

@@ -68,7 +68,7 @@ test('health checks use existing paths on the served port', () => {
 
 test('stop timeouts outlast a graceful shutdown', () => {
   const secondsOf = (file: string, name: RegExp): number => Number(name.exec(read(file))?.[1])
-  const restSeconds = secondsOf('node/main.ts', /stopTimeoutMs = (\d+)_000/)
+  const restSeconds = secondsOf('node/lifecycle/stop.ts', /stopTimeoutMs = (\d+)_000/)
   const usualDelay = Number.parseInt(nodeFlags['stop-delay'].fallback)
   const graces: [number, number][] = [
     [

@@ -43,8 +43,9 @@ const moduleLayers = application.modules
  */
 const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
-  { path: 'node/main.ts', packages: /./, usesNode: true },
-  { path: 'node/config-files.ts', usesNode: true },
+  { path: 'node/main.ts', usesNode: true },
+  { path: 'node/offline.ts', usesNode: true },
+  { path: 'node/lifecycle/', usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
   {
     path: 'node/process/',
@@ -129,6 +130,7 @@ const knownToHttp = nodeFiles('api', 'extension', 'core/thread', 'ops/monitoring
  */
 const knownToCli = nodeFiles(
   'main',
+  'offline',
   'util/.+',
   'process/backup/(backup-key|recovery-file)',
   'process/flags/.+',
@@ -167,7 +169,7 @@ export function importsSharedTypes(
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
     files: /^node\/core\/network\/(?!(port|messages|rpc|frames|handshake)\.ts$)/,
-    usedBy: nodeFiles('core/network/.+', 'main'),
+    usedBy: nodeFiles('core/network/.+', 'lifecycle/.+', 'offline'),
   },
   {
     files: nodeFiles('core/sqlite/(open|connection)'),
@@ -247,8 +249,8 @@ function isPure(path: string): boolean {
 const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/handshake)', '.+/messages')
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
-const impureFiles =
-  /^((cli|examples|http|scripts|test|bench)\/|node\/((main|core\/thread)\.ts$|core\/network\/|process\/))/
+const impureFolders = /^(cli|examples|http|scripts|test|bench|node\/(core\/network|lifecycle|process))\//
+const impureFiles = nodeFiles('main', 'offline', 'core/thread')
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse = new RegExp(
   String.raw`^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|` +
@@ -266,6 +268,7 @@ function isHistogram(target: string, names: readonly string[]): boolean {
   return target === 'node:perf_hooks' && names.join() === 'createHistogram'
 }
 
+const entryPoints = nodeFiles('main', 'offline')
 const ours = /^(cli|node|crdt|http|scripts|test|bench)\//
 
 /** Returns a file's violations of its layer's rules, each as `file:line message`. */
@@ -276,13 +279,14 @@ export function findViolations(path: string, source: SourceInfo): string[] {
       : checkPackageImport(path, imported)
     return why === null ? [] : [`${path}:${imported.line} imports ${imported.target}: ${why}`]
   })
-  return impureFiles.test(path) ? found : [...found, ...findImpurities(path, source)]
+  if (impureFolders.test(path) || impureFiles.test(path)) return found
+  return [...found, ...findImpurities(path, source)]
 }
 
 /** Returns why `path` may not import this file of the repository, or null if it may. */
 function checkFileImport(path: string, { target, typeOnly }: Import): string | null {
   if (path.startsWith('examples/')) return 'an example must work outside the repository'
-  if (target === 'node/main.ts' && !/^cli\/(commands|host)\//.test(path))
+  if (entryPoints.test(target) && !/^cli\/(commands|host)\//.test(path))
     return 'only a CLI command may start a node'
   const [from, to] = [findLayer(path), findLayer(target)]
   if (from === undefined) return null

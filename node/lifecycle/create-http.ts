@@ -1,0 +1,35 @@
+/** Configures the HTTP application from the flags. */
+
+import { createHttp, type HttpApp } from '../../http/app.ts'
+import type { SoukNode } from '../node.ts'
+import { readRecoveryCode } from '../process/backup/recovery-file.ts'
+import type { ProcessContext } from './context.ts'
+
+/** Creates the HTTP application without opening a port. */
+export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp {
+  const { flags, keyring, logger, version, passwordLinks, extensions } = context
+  const { adminToken, theme } = context.reloadable.files
+  const { publicUrl, paymentUrl, trustedProxies, shoppersPerAddress, corsOrigins } = flags
+  const httpApp = createHttp({
+    node: node.api,
+    signer: keyring,
+    adminToken,
+    logger,
+    now: () => Date.now(),
+    version,
+    publicUrl,
+    shopUrl: flags.shopUrl,
+    adminUrl: flags.adminUrl,
+    hasAdminPort: flags.adminHttp !== null,
+    passwordLinks,
+    paymentUrl,
+    readRecoveryCode: () => readRecoveryCode(flags.recoveryFile),
+    trustedProxies,
+    shoppersPerAddress,
+    ...(flags.disableBudgets ? { budgets: {} } : {}),
+    corsOrigins,
+    extensions,
+  })
+  if (theme !== null) httpApp.setTheme(theme)
+  return httpApp
+}

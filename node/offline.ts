@@ -1,0 +1,63 @@
+/** What the `souk` command does with a node's code and data while it runs no node. */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { createIdentity } from './core/network/transport.ts'
+import { openForRecovery } from './core/state/recovery.ts'
+import { loadCode } from './lifecycle/code.ts'
+import { application } from './modules.ts'
+import { compareWithBackup, type BackupSource } from './process/backup/backup-target.ts'
+import type { GatewayFlags } from './process/flags/gateway-flags.ts'
+import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
+import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
+import { systemLogger, systemRandom } from './process/runtime/system.ts'
+import { createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
+import type { GatewayPort } from './shop/payments/port.ts'
+import { closing } from './util/closing.ts'
+
+/**
+ * Returns the gateways that the flags and the extensions in `files` configure, for use without a node.
+ * @throws UsageError
+ */
+export async function openGateways(flags: GatewayFlags, files: readonly string[]): Promise<GatewayPort[]> {
+  const { gateways } = await loadCode(flags, files)
+  const secrets = readGatewaySecrets(gateways)
+  return createGatewayPorts(gateways, () => secrets, null)
+}
+
+/**
+ * Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the
+ * operator.
+ */
+export async function recoverNode(
+  flags: RecoveryChoice & BackupSource & { readonly data: string },
+): Promise<string> {
+  using stores = closing(openForRecovery(application, flags.data))
+  const directory = getImageDirectory(flags.data)
+  return await runRecovery(stores, flags, {
+    random: systemRandom(),
+    logger: systemLogger({ level: 'warn', base: {} }),
+    compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
+    images: { has: (name) => existsSync(join(directory, name)), store: createImageWriter(directory) },
+  })
+}
+
+/** Returns the currency of the shop in a stopped node's data directory. */
+export function readCurrency(dataDirectory: string): string {
+  using stores = closing(openForRecovery(application, dataDirectory))
+  return stores.shop.currency.code()!
+}
+
+/** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
+export function createRestorePorts() {
+  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true }
+}
+
+export { readReloadableConfig } from './lifecycle/config-files.ts'
+export { requestEnrollment } from './core/network/enrollment.ts'
+export { findDirectoryRefusal, peekClusterId, peekStaleReason } from './core/state/storage.ts'
+export { readBackupDate } from './process/backup/backup-age.ts'
+export { checkBucket } from './process/backup/backup-target.ts'
+export { discardTimeline } from './process/backup/discard.ts'
+export { checkSandbox, listRefusals } from './process/payment-gateways/ports.ts'
+export { restoreFile, restoreFrom, verifyRestorable } from './process/recovery/restore.ts'

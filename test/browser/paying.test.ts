@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createPaymentServer } from '../../examples/payment-page.ts'
+import { listenLocally } from '../fixtures/listen.ts'
 import { adminToken, asAdmin, fetchFrom, openShop, stock, type TestShop } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
@@ -36,7 +37,7 @@ describe('payment', needs(chromium), () => {
     const paymentUrl = `http://127.0.0.1:${await listen(payments)}/`
     shop = await openShop({ http: { publicUrl, paymentUrl } })
     await stock(shop.app)
-    await shop.app.app.listen('127.0.0.1', port)
+    await listenLocally(shop.app.app, { port })
     browser = await launchBrowser()
   })
   afterAll(async () => {

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
+import { listenLocally } from '../fixtures/listen.ts'
 import type { TestNode } from '../fixtures/shop.ts'
 
 type Changes = {
@@ -23,7 +24,7 @@ const scriptPath = '/assets/first.js'
 /** Lets a node listen, and starts a proxy in front of it. */
 export async function startProxy({ app }: TestNode, changes: Changes): Promise<RewritingProxy> {
   const { firstScript, rewrite = String, droppedHeaders } = changes
-  const { port } = await app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app)
   const forward = async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
     const { method, url: path } = incoming
     if (path === scriptPath)

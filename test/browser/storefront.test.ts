@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { createServer } from 'vite'
 import { expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { listenLocally } from '../fixtures/listen.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { startShop } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
@@ -54,7 +55,7 @@ test('the guide’s storefront searches, fills a cart and orders', needs(chromiu
   const site = `http://localhost:${port}`
   const { app } = await startShop({ http: { corsOrigins: [site] } })
   await importSample(app)
-  const shopUrl = `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`
+  const shopUrl = `http://127.0.0.1:${(await listenLocally(app.app)).port}`
 
   writeGuide(directory, shopUrl)
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
+import { listenLocally } from '../fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -46,7 +47,7 @@ export function visitedShop(
   beforeAll(async () => {
     shop = await openShop({ nodes, http, nodeConfig })
     await stock(shop.app)
-    const { port } = await shop.app.app.listen('127.0.0.1', 0)
+    const { port } = await listenLocally(shop.app.app)
     baseURL = `http://127.0.0.1:${port}`
     browser = await launchBrowser()
   })

@@ -17,6 +17,7 @@ import { CliError } from '../../cli/errors.ts'
 import { saveFile } from '../../cli/files.ts'
 import { parseCommandLine } from '../../node/process/flags/command-line.ts'
 import { processHeap } from '../../node/process/runtime/idle-gc.ts'
+import { listenLocally } from '../fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -38,7 +39,7 @@ let url = ''
 beforeAll(async () => {
   shop = await openShop()
   await stock(shop.app)
-  url = `http://127.0.0.1:${(await shop.app.app.listen('127.0.0.1', 0)).port}`
+  url = `http://127.0.0.1:${(await listenLocally(shop.app.app)).port}`
   writeFileSync(file('token'), `${adminToken}\n`)
 })
 afterAll(async () => {
@@ -71,7 +72,7 @@ test('--json prints only JSON', async () => {
 
 test('primary transfers the role to the named node', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
-  const there = `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`
+  const there = `http://127.0.0.1:${(await listenLocally(app.app)).port}`
   for (const node of ['n3', 'n2']) {
     expect((await souk('primary', node, '--url', there)).text).toBe(`${node} is the primary.`)
     await vi.waitFor(() => expect(cluster.primary?.name).toBe(node), waitTimeoutMs)
@@ -80,7 +81,7 @@ test('primary transfers the role to the named node', async () => {
 
 test('status, backup and restore fail fast if an image is unavailable', { tags: 'scale' }, async () => {
   const { app, cluster } = await startShop({ nodes: 1 })
-  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
   await cluster
     .host('n1')
@@ -98,7 +99,7 @@ test('status, backup and restore fail fast if an image is unavailable', { tags: 
 
 test('remove and drain wait until every other member has the images', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
-  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const { api } = cluster.host('n1')
   const [resume, slow] = [Promise.withResolvers<void>(), cluster.host('n3')]
   slow.images.writing = () => resume.promise
@@ -114,7 +115,7 @@ test('remove and drain wait until every other member has the images', async () =
 
 test('log-level changes only the named node, even through another node', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
-  const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const requests: string[] = []
   for (const { name, api } of cluster.hosts)
     api.cluster.logLevelRequested.on((level) => requests.push(`${name} ${level}`))
@@ -158,7 +159,7 @@ test(
     const row = 'vase,Vase,5,https://old.example/vase.jpg'
     writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
     const { app } = await startShop()
-    const own = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+    const own = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
     expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
     expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
     expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)

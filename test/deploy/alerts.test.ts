@@ -13,6 +13,7 @@ import { dayMs } from '../../node/util/durations.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
 import { every } from '../../node/util/timing.ts'
 import { BackupDisk } from '../fixtures/backups.ts'
+import { listenLocally } from '../fixtures/listen.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
 import { withOwnCertificate } from '../fixtures/simulated-domain.ts'
@@ -165,7 +166,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     const response = Promise.withResolvers<never>()
     app.node.carts.view = async () => await response.promise
     const waiting = Array.from({ length: requestsInFlightMax }, () => fetchFrom(app, '/api/cart', { token }))
-    const { port } = await app.app.listen('127.0.0.1', 0)
+    const { port } = await listenLocally(app.app)
     expect((await fetch(`http://127.0.0.1:${port}/api/cart`)).status).toBe(503)
     response.reject(new Error('enough'))
     await Promise.all(waiting)

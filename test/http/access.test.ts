@@ -8,6 +8,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { problemKinds } from '../../http/core/routes/problems.ts'
 import { importSizeBytesMax } from '../../http/shop/imports/limits.ts'
 import { errorCodes, SoukError } from '../../node/util/errors.ts'
+import { listenLocally } from '../fixtures/listen.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
 
 describe('problems', () => {
@@ -330,7 +331,7 @@ test('a client that disconnects in the middle of its body causes no server error
 describe('sockets', () => {
   test('serves requests, rejects invalid ones with problem details, and closes without hanging', async () => {
     const { app } = await stockedShop()
-    const server = await app.app.listen('127.0.0.1', 0)
+    const server = await listenLocally(app.app)
     const base = `http://127.0.0.1:${server.port}`
     const response = await fetch(`${base}/api/products`)
     expect(response.status).toBe(200)

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers'
 import { createConfig, lintFromString } from '@redocly/openapi-core'
 import { describe, expect, test } from 'vitest'
 import { errorCodes } from '../../node/util/errors.ts'
+import { listenLocally } from '../fixtures/listen.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestResponse } from '../fixtures/shop.ts'
 
 const problemIn = ({ status, json }: TestResponse): unknown[] => [status, json['type']]
@@ -142,7 +143,7 @@ describe('sockets', () => {
   ]
   test('an unsupported request gets problem details with the standard headers', async () => {
     const { app } = await stockedShop()
-    const server = await app.app.listen('127.0.0.1', 0)
+    const server = await listenLocally(app.app)
     const raw = async (request: string): Promise<string> => {
       const socket = connect(server.port, '127.0.0.1')
       socket.write(request)

@@ -4,6 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
+import { listenLocally } from '../fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -78,7 +79,7 @@ test('a write with an unsupported precondition header is rejected', async () => 
 
 test('the response cache skips no query check; pages and probes ignore tracking parameters', async () => {
   const { app } = await stockedShop()
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const expected = {
     '/api/products?catgory=lamps': 400,
     '/api/products?tag=linen&tag=summer': 400,

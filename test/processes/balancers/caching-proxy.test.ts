@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { setStock } from '../../fixtures/checkout.ts'
+import { listenLocally } from '../../fixtures/listen.ts'
 import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
 import { asAdmin, fetchFrom, lamp, openShop, stock, type TestShop } from '../../fixtures/shop.ts'
 import { WebClient } from '../../fixtures/web-client.ts'
@@ -21,7 +22,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
     await stock(shop.app)
     await waitForCatalog()
     ports = await claimBasePort()
-    const servers = await Promise.all(shop.apps.map(({ app }) => app.listen('127.0.0.1', 0)))
+    const servers = await Promise.all(shop.apps.map(({ app }) => listenLocally(app)))
     const nodes = servers.map(({ port }) => `127.0.0.1:${port}`)
     balancer = await nginx.start({ nodes, port: ports.port + 1, plainPort: ports.port + 2, caches: true })
     client = new WebClient(balancer.address)

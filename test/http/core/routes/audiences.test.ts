@@ -1,6 +1,7 @@
 /** With a separate port for operators (--admin-http), the public port does not serve their routes. */
 
 import { expect, test } from 'vitest'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { asAdmin, stockedShop } from '../../../fixtures/shop.ts'
 
 const forOperators = [
@@ -21,8 +22,8 @@ const forOperators = [
 test('the public port serves no operator routes, and the admin port serves all routes', async () => {
   const { app } = (await stockedShop()).app
   const [shop, operators] = [
-    await app.listen('127.0.0.1', 0, 'shoppers'),
-    await app.listen('127.0.0.1', 0, 'everybody'),
+    await listenLocally(app, { audience: 'shoppers' }),
+    await listenLocally(app, { audience: 'everybody' }),
   ]
   const get = async ({ port }: { port: number }, path: string) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: asAdmin, redirect: 'manual' })

@@ -6,6 +6,7 @@ import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limit
 import { cacheSizeBytesMax, ResponseCache } from '../../../../http/core/server/response-cache.ts'
 import { noPrimary } from '../../../../node/util/timing.ts'
 import { configure, setStock, shippingRate } from '../../../fixtures/checkout.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   asAdmin,
   createTestNode,
@@ -92,7 +93,7 @@ async function readMetric(app: TestNode, name: string): Promise<number> {
 
 test('after any changes, each cached response equals one that is rendered anew', async () => {
   const { app } = await stockedShop()
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const expectCurrent = async (): Promise<void> => {
     const fresh = createTestNode(app.host)
     for (const path of paths) {
@@ -202,7 +203,7 @@ test('drawings, which exist under any name and cost little, evict no page', { ta
 test('hits are charged as files, and then to the budget of their route', async () => {
   const once = { address: { perSecond: 1e-6, burst: 1 } }
   const { app } = await stockedShop({ http: { budgets: { search: once, files: once } } })
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const statuses = []
   for (let count = 0; count < 3; count += 1) statuses.push((await fetch(`http://127.0.0.1:${port}/`)).status)
   expect(statuses).toEqual([200, 200, 429])

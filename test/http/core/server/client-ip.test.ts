@@ -7,6 +7,7 @@ import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
 import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
 import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { startShop, type LogLine } from '../../../fixtures/shop.ts'
 
 const logged: LogLine[] = []
@@ -110,7 +111,7 @@ describe('behind a TLS proxy', () => {
 
   async function listen(proxies: string): Promise<void> {
     const { app } = await startShop({ http: { trustedProxies: trustedProxies.parse(proxies) } })
-    server = await app.app.listen('127.0.0.1', 0)
+    server = await listenLocally(app.app)
   }
   const post = async (path: string, client: string, json: object): Promise<Response> =>
     await fetch(`http://127.0.0.1:${server.port}${path}`, {

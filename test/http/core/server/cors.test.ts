@@ -4,6 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { stockedShop } from '../../../fixtures/shop.ts'
 
 const origin = 'https://store.example'
@@ -11,7 +12,7 @@ const preflight = { 'access-control-request-method': 'POST' }
 
 async function listening(): Promise<(path: string, init?: RequestInit) => Promise<Response>> {
   const { app } = await stockedShop({ http: { corsOrigins: [origin] } })
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   return async (path, init) => await fetch(`http://127.0.0.1:${port}${path}`, init)
 }
 

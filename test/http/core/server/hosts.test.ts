@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { toRouterPath } from '../../../../http/core/routes/facts.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
 import { putSnippets } from '../../../fixtures/snippets.ts'
 import { WebClient } from '../../../fixtures/web-client.ts'
@@ -13,7 +14,7 @@ const tracker = { purpose: 'necessary', html: '<script>track()</script>' }
 
 async function start() {
   const { app } = await stockedShop({ http: { publicUrl, adminUrl } })
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const client = new WebClient({ name: 'n1', host: '127.0.0.1', port })
   onTestFinished(() => client.close())
   const send = (url: string, headers = {}, body?: string) => {

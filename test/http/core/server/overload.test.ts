@@ -12,6 +12,7 @@ import {
 } from '../../../../http/core/server/load-shedder.ts'
 import { RequestMetrics } from '../../../../http/core/server/metrics.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { startShop, stockedShop, type TestShop } from '../../../fixtures/shop.ts'
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
@@ -97,7 +98,7 @@ describe('an overloaded node', () => {
   let server: HttpServer
   beforeEach(async () => {
     shop = await stockedShop()
-    server = await shop.app.app.listen('127.0.0.1', 0)
+    server = await listenLocally(shop.app.app)
   })
   afterEach(async () => {
     vi.restoreAllMocks()

@@ -11,6 +11,7 @@ import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limit
 import type { Rate } from '../../../../http/core/server/rate-limits/token-buckets.ts'
 import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -111,7 +112,7 @@ describe('routes', () => {
 
   test('cached searches are limited too, without blocking the rest of the shop', async () => {
     const { app } = await stockedShop(withBudgets({ search: { address: only(1) } }))
-    const { port } = await app.app.listen('127.0.0.1', 0)
+    const { port } = await listenLocally(app.app)
     const status = (path: string): Promise<number | undefined> =>
       new Promise((resolve, reject) => {
         get({ host: '127.0.0.1', port, path, agent: false }, (response) =>

@@ -12,6 +12,7 @@ import {
   type Admission,
 } from '../../../../http/core/server/render-queue.ts'
 import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 describe('the render queue', () => {
@@ -154,7 +155,7 @@ describe('a crawled node', () => {
 
   test('does not render the pipelined requests of a client that has left', async () => {
     const { app } = await stockedShop()
-    const { port } = await app.app.listen('127.0.0.1', 0)
+    const { port } = await listenLocally(app.app)
     onTestFinished(() => app.app.close())
     const socket = connect(port, '127.0.0.1').resume()
     const count = 60

@@ -6,6 +6,7 @@ import { TrieRouter } from 'hono/router/trie-router'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -58,7 +59,7 @@ test('at level debug, each request is logged with its trace id and without perso
 
 test('a cart addition needs no route search, no signature check and no Headers object', async () => {
   const { app } = await stockedShop()
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const { token } = await guest(app)
   const add = async (): Promise<IncomingMessage> => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }

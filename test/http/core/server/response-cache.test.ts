@@ -3,6 +3,7 @@
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -23,7 +24,7 @@ describe('the response cache', () => {
     shop = await openShop()
     app = shop.app
     await stock(app)
-    server = await app.app.listen('127.0.0.1', 0)
+    server = await listenLocally(app.app)
   })
   afterAll(async () => await shop.close())
 

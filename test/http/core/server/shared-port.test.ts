@@ -10,6 +10,7 @@ import { createServer as createNetServer, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
 import { SharedPort, pollIntervalMs, type Address } from '../../../../http/core/server/shared-port.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { claimBasePort } from '../../../fixtures/ports.ts'
 import { until } from '../../../fixtures/real-cluster.ts'
 import { startShop, type TestNode, type TestShop } from '../../../fixtures/shop.ts'
@@ -34,7 +35,7 @@ async function machine(reusePort: boolean, nodes: number): Promise<Machine> {
     await base.release()
   })
   const share = async ({ app }: TestNode): Promise<HttpServer> => {
-    const server = await app.listen('127.0.0.1', 0)
+    const server = await listenLocally(app)
     server.share(address, reusePort)
     return server
   }

@@ -10,6 +10,7 @@ import { ConnectionLimiter } from '../../../../http/core/server/connection-limit
 import type { HttpServer } from '../../../../http/core/server/server.ts'
 import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   adminToken,
   asAdmin,
@@ -34,7 +35,7 @@ const app = (): TestNode => shop.app
 
 async function open(http: Partial<HttpOptions>): Promise<void> {
   shop = await stockedShop({ http: { timeouts, monotonicMs: () => nowMs, ...http } })
-  server = await app().app.listen('127.0.0.1', 0)
+  server = await listenLocally(app().app)
 }
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy()

@@ -11,6 +11,7 @@ import { legalPageKinds, legalSetting } from '../../../../node/shop/content/lega
 import { presets } from '../../../../node/shop/theme/schema/presets.ts'
 import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
 import { configure } from '../../../fixtures/invoices.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { asAdmin, fetchFrom, openShop, type TestShop } from '../../../fixtures/shop.ts'
 import { root } from '../../../repository/sources.ts'
 import { put } from '../../shop/collections/client.ts'
@@ -26,7 +27,7 @@ beforeAll(async () => {
     headers: { ...asAdmin, 'content-type': 'text/csv' },
     body: catalog,
   })
-  port = (await shop.app.app.listen('127.0.0.1', 0)).port
+  port = (await listenLocally(shop.app.app)).port
 })
 afterAll(async () => await shop.close())
 

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { streamZip } from '../../../../http/core/zip.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
 import { openShopAt } from '../../../formats/backups/exchanges.ts'
@@ -143,7 +144,7 @@ test('a PDF that fails, or a document that is missing, fails the download', asyn
     .mockResolvedValueOnce(new Uint8Array(100_000))
     .mockResolvedValueOnce(new Uint8Array(100_000))
     .mockRejectedValueOnce(new Error('broken'))
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const response = await fetch(`http://127.0.0.1:${port}${path}/documents`, { headers: asAdmin })
   await expect(response.bytes()).rejects.toThrow('terminated')
   vi.spyOn(app.node.invoices, 'list').mockResolvedValueOnce({ items: [], next: null })

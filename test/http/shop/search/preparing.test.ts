@@ -3,13 +3,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { stepRows } from '../../../../node/shop/search/columns.ts'
 import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { product, put, variant } from '../../../fixtures/stores.ts'
 import { AdminClient } from '../../admin-client.ts'
 
 test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
   const { app } = await startShop()
-  const server = await app.app.listen('127.0.0.1', 0)
+  const server = await listenLocally(app.app)
   const { shop, clock } = app.host.parts
   const count = stepRows + 100
   // Block the second background step until all requests have arrived.
@@ -41,7 +42,7 @@ test('a list request during indexing waits instead of indexing the rest synchron
 
 test('a search waits for the text index, and a plain list does not', async () => {
   const { app } = await startShop()
-  const server = await app.app.listen('127.0.0.1', 0)
+  const server = await listenLocally(app.app)
   const { shop } = app.host.parts
   const get = async (path: string): Promise<unknown> =>
     await (await fetch(`http://127.0.0.1:${server.port}${path}`)).json()

@@ -1,6 +1,7 @@
 /** Sold-out variants in the product API and on the storefront. */
 
 import { expect, test } from 'vitest'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { asAdmin, fetchFrom, shirt, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 async function setStock(app: TestNode, sku: string, quantity: number): Promise<void> {
@@ -15,7 +16,7 @@ const listAvailable = (text: string): string =>
 
 test('`available` follows the stock through the response cache, ETags and the feed', async () => {
   const { app } = await stockedShop()
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const get = (path: string, headers = {}) => fetch(`http://127.0.0.1:${port}/api/${path}`, { headers })
   const etags = []
   for (const [quantity, expected] of [

@@ -3,7 +3,7 @@ import { text } from '../node/util/id-schemas.ts'
 import { metadataSchema } from '../node/util/metadata.ts'
 import { addressSchema, billingAddressSchema, type Address } from '../node/util/postal-address.ts'
 
-/** Schema of an order's contact. Its own address is the destination, which decides shipping and tax. */
+/** An order's contact. Its own address is the destination, which decides shipping and tax. */
 export const contactSchema = addressSchema.extend({
   email: text().max(254).optional(),
   /** The buyer's. */
@@ -33,9 +33,9 @@ export function pickAddress(contact: Contact): Address {
 export const noteLengthMax = 2_000
 
 /**
- * Schema of what the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all
- * derive their fields from it, and treat them as personal data. It is frozen with those formats; see
- * "Adding a field to orders" in CONTRIBUTING.md.
+ * What the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all derive their
+ * fields from it, and treat them as personal data. It is frozen with those formats; see "Adding a field to
+ * orders" in CONTRIBUTING.md.
  */
 export const orderDetailsSchema = z.object({
   contact: contactSchema.optional(),
@@ -47,10 +47,7 @@ export type OrderDetails = z.infer<typeof orderDetailsSchema>
 /** The fields of `OrderDetails`, in the canonical order of the cart document. */
 export const orderDetailFields = orderDetailsSchema.keyof().options
 
-/**
- * Schema of the metadata of an order's lines, by index. It is personal data, so it is kept apart from the
- * lines.
- */
+/** The metadata of an order's lines, by index. It is personal data, so it is kept apart from the lines. */
 export const lineMetadataSchema = z.array(metadataSchema.nullable())
 /** The metadata of an order's lines, by index. */
 export type LineMetadata = z.infer<typeof lineMetadataSchema>

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** Schema of who has requested a command. The application names the kinds. */
+/** Who has requested a command. The application names the kinds. */
 export const actorSchema = z.object({
   kind: text().max(20),
   name: text().max(100),

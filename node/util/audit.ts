@@ -8,7 +8,7 @@ export const fieldChangesMax = 20
 /** The length limit of a field's path, and of a value whose whole text is recorded elsewhere. */
 const textLengthMax = 200
 
-/** Schema of a changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
+/** A changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
 export const fieldChangeSchema = z.object({
   field: text(),
   before: text().nullable(),
@@ -17,7 +17,7 @@ export const fieldChangeSchema = z.object({
 /** The old and the new value of a field. */
 export type FieldChange = z.infer<typeof fieldChangeSchema>
 
-/** Schema of what a command has done. It never holds a secret, or the personal data of a customer. */
+/** What a command has done. It never holds a secret, or the personal data of a customer. */
 export const auditedSchema = z.object({
   /** `NOUN.VERB`, such as `order.refunded`. */
   action: text(),

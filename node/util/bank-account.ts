@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** Schema of the account that a transfer goes to. `iban` has no spaces, and `bic` and `bank` may be empty. */
+/** The account that a transfer goes to. `iban` has no spaces, and `bic` and `bank` may be empty. */
 export const bankAccountSchema = z.object({
   holder: text().min(1).max(70),
   iban: text().min(1).max(34),

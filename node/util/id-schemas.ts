@@ -104,5 +104,5 @@ export const clusterIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.Zo
 /** Validates an `IncarnationId`. */
 export const incarnationIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<IncarnationId>
 
-/** Schema of a client's id: a keyed hash of its IPv4 address or IPv6 /48. */
+/** A client's id: a keyed hash of its IPv4 address or IPv6 /48. */
 export const clientIdSchema = text().min(1).max(64)

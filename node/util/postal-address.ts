@@ -3,7 +3,7 @@ import { text } from './id-schemas.ts'
 
 /** Longest `address` field, in characters. */
 const addressLengthMax = 1_000
-/** Schema of a shipping address with its recipient. */
+/** A shipping address with its recipient. */
 export const addressSchema = z.object({
   name: text().max(200).optional(),
   /** Street and number, or the whole address if the client sends no other field. */
@@ -20,7 +20,7 @@ export const addressSchema = z.object({
 /** A shipping address with its recipient. */
 export type Address = z.infer<typeof addressSchema>
 
-/** Schema of the address to which an invoice is made out. */
+/** The address to which an invoice is made out. */
 export const billingAddressSchema = addressSchema.omit({ phone: true }).extend({
   company: text().max(200).optional(),
   /** With its country's prefix and without spaces, such as `ATU12345678`. */

@@ -15,7 +15,7 @@ export function hasVatIdForm(text: string): boolean {
   return isCountry(prefix) || prefix === 'EL' || prefix === 'XI'
 }
 
-/** Schema of the seller's VAT ID as it is typed. */
+/** The seller's VAT ID as it is typed. */
 export const sellerVatIdField = z
   .string()
   .overwrite((text) => text.replaceAll(/[\s.-]/g, '').toUpperCase())

@@ -10,7 +10,7 @@ const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects
 /** How a CSV file is read. `products` has one row for each variant, as at Shopify. */
 export type FileKind = z.output<typeof fileKindField>
 
-/** Schema of what staff choose for a CSV file whose titles Souk does not know. */
+/** What staff choose for a CSV file whose titles Souk does not know. */
 export const columnChoiceSchema = z.object({
   kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),

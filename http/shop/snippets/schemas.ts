@@ -42,7 +42,7 @@ const snippetSchema = z.strictObject({
 /** HTML that the owner has added to the storefront. */
 export type Snippet = z.output<typeof snippetSchema>
 
-/** Schema of a shop's snippets, in the order in which they run. Store them with `writeSnippets`. */
+/** A shop's snippets, in the order in which they run. Store them with `writeSnippets`. */
 export const snippetsSchema = z.object({ snippets: z.array(snippetSchema).max(countMax) })
 /** A shop's snippets. */
 export type Snippets = z.output<typeof snippetsSchema>

@@ -26,7 +26,7 @@ export type WireError = z.infer<typeof wireErrorSchema>
 /** A request of which only `kind` has been validated. */
 export type RawRequest = { readonly kind: string }
 
-/** Schema of a frame that a third member relays between `from` and `to`. */
+/** A frame that a third member relays between `from` and `to`. */
 export const relayFrameSchema = z.object({
   kind: z.literal('relay'),
   from: memberIdSchema,

@@ -7,8 +7,8 @@ import type { ClusterId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
 
 /**
- * Schema of a beacon: a heartbeat file that a cluster writes to the backup directory. Readers know that the
- * cluster is alive when `nonce` changes, so no clocks are compared.
+ * A beacon: a heartbeat file that a cluster writes to the backup directory. Readers know that the cluster is
+ * alive when `nonce` changes, so no clocks are compared.
  */
 export const beaconSchema = z.object({
   cluster: clusterIdSchema,

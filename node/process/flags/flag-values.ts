@@ -5,7 +5,7 @@ import { z } from 'zod'
 import type { Address } from '../../core/network/address.ts'
 import { isReachable } from '../network/reachable.ts'
 
-/** Schema of `HOST:PORT`. An IPv6 address goes in brackets. */
+/** `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^\s:/]+):\d{1,5}$/, 'HOST:PORT')

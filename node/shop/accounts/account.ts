@@ -5,8 +5,8 @@ import type { LogIndex, UserId } from '../../util/ids.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 
 /**
- * Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or
- * empty for an imported customer who has set no password yet.
+ * An account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or empty for
+ * an imported customer who has set no password yet.
  */
 export const accountRecordSchema = z.object({
   id: userIdSchema,
@@ -39,10 +39,7 @@ export const accountEventTypes = [
 /** Most previous e-mail addresses that are stored per account. */
 export const previousEmailsMax = 5
 
-/**
- * Schema of an account without its credentials and session state. `previousEmails` is absent if there are
- * none.
- */
+/** An account without its credentials and session state. `previousEmails` is absent if there are none. */
 export const accountSummarySchema = accountRecordSchema
   .pick({ id: true, email: true, name: true, createdAt: true, isEmailVerified: true })
   .extend({ previousEmails: z.array(text()).optional() })
@@ -51,7 +48,7 @@ export type AccountSummary = z.infer<typeof accountSummarySchema>
 /** Accounts per page of a listing: fits one message, and takes a few milliseconds to read. */
 export const accountsPerPage = 500
 
-/** Schema of a revoked session token: its id and the cluster time at which it expires. */
+/** A revoked session token: its id and the cluster time at which it expires. */
 export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresAtMs: z.number() })
 /** The id and expiry of a session token that was revoked by a logout. */
 export type RevokedToken = z.infer<typeof revokedTokenSchema>
@@ -60,7 +57,7 @@ export const revokedTokensMax = 100
 /** How long a revocation is kept after its token expires, because other nodes' cluster time may lag. */
 export const revokedGraceMs = 7 * 86_400_000
 
-/** Schema of an address book entry. The client chooses the id, which makes saving idempotent. */
+/** An address book entry. The client chooses the id, which makes saving idempotent. */
 export const savedAddressSchema = addressSchema.extend({ id: text().regex(/^[\w-]{1,64}$/) })
 /** An entry of an account's address book. */
 export type SavedAddress = z.infer<typeof savedAddressSchema>

@@ -3,12 +3,12 @@ import { actorSchema } from '../../util/actor.ts'
 import { auditedSchema } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 
-/** Schema of an entry of the audit log. It never holds a secret, or the personal data of a customer. */
+/** An entry of the audit log. It never holds a secret, or the personal data of a customer. */
 const auditEntrySchema = z.object({ at: text(), actor: actorSchema, ...auditedSchema.shape })
 /** Who did what, and when. */
 export type AuditEntry = z.infer<typeof auditEntrySchema>
 
-/** Schema of a query. Filters are combined with AND. */
+/** A query. Filters are combined with AND. */
 export const auditQuerySchema = z.object({
   /** Words that must each be part of the actor's name, the action, the subject or a change, ignoring case. */
   q: text().max(200).optional(),
@@ -23,7 +23,7 @@ export const auditQuerySchema = z.object({
 /** A query for a page of entries, newest first. */
 export type AuditQuery = z.infer<typeof auditQuerySchema>
 
-/** Schema of a page. That of a long search may be short, and still have a `next`. */
+/** A page. That of a long search may be short, and still have a `next`. */
 export const auditPageSchema = z.object({ items: z.array(auditEntrySchema), next: text().nullable() })
 /** A page of the audit log. */
 export type AuditPage = z.infer<typeof auditPageSchema>

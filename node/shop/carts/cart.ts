@@ -26,7 +26,7 @@ export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3
 const lineShape = { ...variantReferenceShape, title: text(), quantity: z.int() }
 const linesSchema = z.array(z.object(lineShape))
 
-/** Schema of a priced shopping cart. Amounts are in minor units of `currency`. */
+/** A priced shopping cart. Amounts are in minor units of `currency`. */
 export const cartViewSchema = z.object({
   user: userIdSchema,
   items: z.array(
@@ -86,7 +86,7 @@ const add = { kind: z.literal('add'), quantity: z.int().min(1).max(quantityMax) 
 const set = { kind: z.literal('set'), quantity: z.int().min(0).max(quantityMax) }
 const remove = { kind: z.literal('remove') }
 
-/** Schema of a cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */
+/** A cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */
 export const cartChangeSchema = z.union([
   z.object({ ...add, ...byId }),
   z.object({ ...add, sku: skuSchema, metadata }),

@@ -107,7 +107,7 @@ export type ProductPatch = z.infer<typeof productPatchSchema>
  */
 const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 
-/** Schema of an upsert or deletion of one product. */
+/** An upsert or deletion of one product. */
 export const productChangeSchema = z.discriminatedUnion('op', [
   /** Omitted fields keep their values. A product that does not exist is created with defaults. */
   z.object({

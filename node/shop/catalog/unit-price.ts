@@ -82,7 +82,6 @@ export function checkMeasurement(measurement: Measurement, context: z.Refinement
     report('referenceValue', 'must be at most a million times the quantity')
 }
 
-/** Schema of a measurement. */
 export const measurementSchema = z.object(measurementShape).superRefine(checkMeasurement)
 
 /**

@@ -14,7 +14,6 @@ const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), curre
 
 /** Maximum entries of a variant's price history. */
 export const pastPricesMax = 8
-/** Schema of a price history. */
 export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.int()])).max(pastPricesMax)
 /**
  * A variant's past prices in minor units, each with the Unix time until which it was offered, oldest and
@@ -22,7 +21,6 @@ export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.i
  */
 export type PriceHistory = [amount: number, untilSeconds: number][]
 
-/** Schema of the name of a tax class. */
 export const taxClassSchema = text().min(1).max(60)
 
 const instantSchema = z.iso.datetime({ precision: 3 })
@@ -34,7 +32,6 @@ const scheduledSaleSchema = z.object({
   endsAt: instantSchema.nullable(),
 })
 
-/** Schema of a variant. */
 export const variantSchema = z.object({
   id: variantIdSchema,
   sku: skuSchema.nullable(),
@@ -68,7 +65,7 @@ export const variantSchema = z.object({
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
 export type Variant = z.infer<typeof variantSchema>
 
-/** Schema of a variant in a product change. */
+/** A variant in a product change. */
 export const variantPatchSchema = variantSchema
   .omit({ priorPrice: true })
   .extend({ metadata: metadataPatchSchema, scheduledSale: scheduledSaleSchema.nullable() })

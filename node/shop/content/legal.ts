@@ -9,7 +9,6 @@ export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shi
 /** A legal text that has a place in the shop. */
 export type LegalPageKind = (typeof legalPageKinds)[number]
 
-/** Schema of the legal settings. */
 export const legalSchema = z.object({
   pages: z.object(Object.fromEntries(legalPageKinds.map((kind) => [kind, text().max(200).optional()]))),
   withdrawalFunction: z

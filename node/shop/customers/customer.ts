@@ -11,10 +11,10 @@ export const noteLengthMax = 2_000
 /** A customer's sums and addresses come from at most this many of the latest orders. */
 export const examinedOrdersMax = 1_000
 
-/** Schema of the id of an order or an account. Either one names the customer with its e-mail address. */
+/** The id of an order or an account. Either one names the customer with its e-mail address. */
 export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
 
-/** Schema of a note by staff. It is deleted with the personal data of its `subject`. */
+/** A note by staff. It is deleted with the personal data of its `subject`. */
 export const noteSchema = z.object({
   /** The log index of its creation. An imported note has a negative one. */
   id: z.int(),
@@ -30,7 +30,7 @@ export const noteSchema = z.object({
 /** A note that only staff see. */
 export type Note = z.infer<typeof noteSchema>
 
-/** Schema of a customer. Amounts are in minor units. */
+/** A customer. Amounts are in minor units. */
 const customerSchema = z.object({
   /** The id of the oldest order that is paid or shipped, or else of the account or the oldest order. */
   id: subjectSchema,
@@ -60,9 +60,7 @@ const customerSchema = z.object({
 /** An e-mail address with the sums of its orders. */
 export type Customer = z.infer<typeof customerSchema>
 
-/**
- * Schema of a query for one customer by `id`, or for a page of those of whom a contact has the words of `q`.
- */
+/** A query for one customer by `id`, or for a page of those of whom a contact has the words of `q`. */
 export const customerQuerySchema = z.object({
   id: subjectSchema.optional(),
   q: text().max(200).optional(),
@@ -72,7 +70,7 @@ export const customerQuerySchema = z.object({
 /** A query for customers. */
 export type CustomerQuery = z.infer<typeof customerQuerySchema>
 
-/** Schema of a page. That of a long search may be short, and still have a `next`. */
+/** A page. That of a long search may be short, and still have a `next`. */
 export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
@@ -80,7 +78,7 @@ export type CustomerPage = z.infer<typeof customerPageSchema>
 /** The most customers of one command. Applying them takes about 10 ms. */
 export const customersPerCommandMax = 50
 
-/** Schema of a customer in a file, with the id for its account. */
+/** A customer in a file, with the id for its account. */
 export const importedCustomerSchema = accountRecordSchema
   .pick({ id: true, email: true, name: true })
   .extend({ address: addressSchema.optional(), note: noteSchema.shape.text.optional() })

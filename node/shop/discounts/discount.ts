@@ -6,7 +6,7 @@ import { normalizeUnicode } from '../../util/unicode.ts'
 
 /** Longest discount code, in characters. */
 export const discountCodeLengthMax = 40
-/** Schema of a discount code, as `normalizeCode` returns it. */
+/** A discount code, as `normalizeCode` returns it. */
 export const discountCodeSchema = text().min(1).max(discountCodeLengthMax)
 
 /** Returns a typed code as it is stored: in capitals, without white space or invisible characters. */
@@ -34,7 +34,7 @@ const freeShippingSchema = z.object({
 /** The limits of a free-shipping code. */
 export type FreeShipping = z.infer<typeof freeShippingSchema>
 
-/** Schema of what a code takes off. An `amount` is in minor units, and includes tax if prices do. */
+/** What a code takes off. An `amount` is in minor units, and includes tax if prices do. */
 export const discountValueSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('percent'), percent: percentSchema }),
   z.object({ type: z.literal('amount'), amount: priceAmountSchema }),
@@ -54,7 +54,7 @@ export const discountsWithCollectionsMax = 1_000
 /** The most automatic discounts, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
 
-/** Schema of the fields of a discount that staff set. */
+/** The fields of a discount that staff set. */
 export const discountFieldsSchema = z.object({
   code: discountCodeSchema,
   value: discountValueSchema,
@@ -92,7 +92,6 @@ export function findDiscountErrors(fields: DiscountFields): FieldError[] {
   return errors
 }
 
-/** Schema of a stored discount. */
 export const discountSchema = discountFieldsSchema.extend({
   /** The log index of its creation. It tells the discount apart from a deleted one with the same code. */
   id: z.int(),
@@ -106,7 +105,7 @@ export const discountSchema = discountFieldsSchema.extend({
 /** A discount code with its conditions and use count. */
 export type Discount = z.infer<typeof discountSchema>
 
-/** Schema of the part of a discount that a quote needs. */
+/** The part of a discount that a quote needs. */
 export const appliedDiscountSchema = discountSchema
   .pick({ id: true, code: true, value: true, collections: true, excludesReduced: true, isAutomatic: true })
   .extend({
@@ -122,7 +121,7 @@ export function pickApplied(discount: AppliedDiscount): AppliedDiscount {
   return { id, code, value, ...omitUndefined({ collections, excludesReduced, isAutomatic, excluded }) }
 }
 
-/** Schema of the reason why a code does not apply, with the condition that is not met. */
+/** The reason why a code does not apply, with the condition that is not met. */
 export const discountRefusalSchema = z.object({
   reason: z.enum([
     'unknown',

@@ -9,13 +9,10 @@ import { taxLineSchema } from '../quotes/totals.ts'
 
 /** Longest number of a document. */
 export const invoiceNumberLengthMax = 40
-/** Schema of the kinds of documents. */
+/** The kinds of documents. */
 export const invoiceKindSchema = z.enum(['invoice', 'credit-note'])
 
-/**
- * Schema of an invoice or credit note. Amounts outside `taxes` and `total` include tax only if
- * `pricesIncludeTax`.
- */
+/** An invoice or credit note. Amounts outside `taxes` and `total` include tax only if `pricesIncludeTax`. */
 export const invoiceSchema = z.object({
   /**
    * Such as `INV-000123` or `CN-000004`. After a restore or recovery it also names the series:
@@ -121,17 +118,17 @@ export type Invoice = z.infer<typeof invoiceSchema>
  */
 export type InvoiceDraft = Omit<Invoice, 'number'> & { email: string | null }
 
-/** Schema of a logo: its media type and its file. */
+/** A logo: its media type and its file. */
 export const logoSchema = z.object({ type: text(), base64: text() })
 /** A logo that documents show. */
 export type Logo = z.infer<typeof logoSchema>
 
-/** Schema of what a link to a document shows. */
+/** What a link to a document shows. */
 export const invoiceHeadSchema = invoiceSchema.pick({ number: true, kind: true, issuedAt: true, total: true })
 /** What a link to a document shows. */
 export type InvoiceHead = z.infer<typeof invoiceHeadSchema>
 
-/** Schema of a query for documents, newest first. Filters are combined with AND. */
+/** A query for documents, newest first. Filters are combined with AND. */
 export const invoiceQuerySchema = z.object({
   kind: invoiceKindSchema.optional(),
   number: text().max(invoiceNumberLengthMax).optional(),

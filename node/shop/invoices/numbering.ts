@@ -9,7 +9,7 @@ export const prefixLengthMax = 15
 export const firstNumberMax = 999_999_999
 const sequenceDigits = 6
 
-/** Schema of a prefix. It is safe in URLs and in file names, also where those ignore case. */
+/** A prefix. It is safe in URLs and in file names, also where those ignore case. */
 export const prefixSchema = text()
   .max(prefixLengthMax)
   .regex(
@@ -19,7 +19,7 @@ export const prefixSchema = text()
 
 const seriesSchema = z.object({ prefix: prefixSchema, firstNumber: z.int().min(1).max(firstNumberMax) })
 
-/** Schema of the series of each kind of document. With the same prefix, the kinds share one. */
+/** The series of each kind of document. With the same prefix, the kinds share one. */
 export const numberingSchema = z.object({ invoices: seriesSchema, creditNotes: seriesSchema })
 /** The series of invoices and of credit notes. */
 export type Numbering = z.infer<typeof numberingSchema>
@@ -30,7 +30,7 @@ export const initialNumbering: Numbering = {
   creditNotes: { prefix: 'CN', firstNumber: 1 },
 }
 
-/** Schema of the numbering with its revision, and the numbers that the next documents get. */
+/** The numbering with its revision, and the numbers that the next documents get. */
 export const numberingStateSchema = z.object({
   value: numberingSchema,
   revision: z.int(),

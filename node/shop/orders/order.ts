@@ -22,7 +22,7 @@ import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 export const trackingNumbersMax = 20
 /** The length limit of a tracking link, and of a number, which may be one. */
 export const trackingLengthMax = 500
-/** Schema of a shipment's tracking. `carrier` is free text; the pages recognize some names. */
+/** A shipment's tracking. `carrier` is free text; the pages recognize some names. */
 export const trackingSchema = z.object({
   carrier: text().max(100).optional(),
   tracking: text().max(trackingLengthMax).optional(),
@@ -37,7 +37,6 @@ export const trackingSchema = z.object({
 /** The carrier and tracking numbers of a shipment. */
 export type Tracking = z.infer<typeof trackingSchema>
 
-/** Schema of an order's status. */
 export const orderStatusSchema = z.enum([
   'pending',
   'placed',
@@ -49,13 +48,13 @@ export const orderStatusSchema = z.enum([
 ])
 /** The status of an order. `pending` means that it is not committed yet. */
 export type OrderStatus = z.infer<typeof orderStatusSchema>
-/** Schema of the transitions that an order can take after it was placed. */
+/** The transitions that an order can take after it was placed. */
 export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'cancelled', 'refunded'])
 /** A transition of a placed order, named by its target status. */
 export type OrderStep = z.infer<typeof orderStepSchema>
 /**
- * Schema of an order's payment state. `refund-due` means that the shop owes the shopper money, and
- * `repayment-due` that more has left for a canceled or refunded order than was paid for it.
+ * An order's payment state. `refund-due` means that the shop owes the shopper money, and `repayment-due` that
+ * more has left for a canceled or refunded order than was paid for it.
  */
 export const orderPaymentSchema = z.enum([
   'partially-paid',
@@ -70,7 +69,7 @@ export const orderPaymentSchema = z.enum([
 export type OrderPayment = z.infer<typeof orderPaymentSchema>
 /** Longest payment or refund reference from a provider or bank. */
 export const referenceLengthMax = 200
-/** Schema of the reasons for refusing an order. Each is also an HTTP problem code. */
+/** The reasons for refusing an order. Each is also an HTTP problem code. */
 export const refusalReasonSchema = z.enum([
   'price-changed',
   'not-for-sale',
@@ -86,7 +85,7 @@ export const refusalReasonSchema = z.enum([
   'conflict',
 ])
 
-/** Schema of a limit on one client's unpaid orders, and its value. */
+/** A limit on one client's unpaid orders, and its value. */
 export const unpaidLimitSchema = z.object({
   limit: z.enum(['units', 'scarce-variants', 'code-uses']),
   max: z.int(),
@@ -95,11 +94,11 @@ export const unpaidLimitSchema = z.object({
 export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 
 /**
- * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid`
- * divide the others by their balance. `awaiting-payment` has the unpaid ones that must be paid before they
- * ship, and `to-ship` the rest. `shipped-unpaid` has the orders that have shipped, and of which only the
- * payment is open. `unresolved` has those that are no longer open, but are disputed or overshipped, or have a
- * repayment due.
+ * The filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the
+ * others by their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and
+ * `to-ship` the rest. `shipped-unpaid` has the orders that have shipped, and of which only the payment is
+ * open. `unresolved` has those that are no longer open, but are disputed or overshipped, or have a repayment
+ * due.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -115,7 +114,7 @@ export const openOrdersSchema = z.enum([
 export type OpenOrders = z.infer<typeof openOrdersSchema>
 
 /**
- * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery.
+ * The reasons why an order must not ship. `restored`: it is in review after a restore or recovery.
  * `disputed`: a dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all
  * its items are credited, or all its money is to be refunded. `cancellation-requested`: the shopper wants to
  * cancel it while it is being packed. `overshipped`: a parcel has left with units that the order no longer
@@ -129,12 +128,12 @@ export const holdSchema = z.enum([
   'cancellation-requested',
   'overshipped',
 ])
-/** Schema of the holds that staff can end. The review has a release of its own, and `credited` is derived. */
+/** The holds that staff can end. The review has a release of its own, and `credited` is derived. */
 export const releasableHoldSchema = holdSchema.exclude(['restored', 'credited'])
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
-/** Schema of what an order charges for. An edit changes it. */
+/** What an order charges for. An edit changes it. */
 export const itemsSchema = z.object({
   lines: z.array(
     z.object({
@@ -241,7 +240,7 @@ const historyEntrySchema = z.object({
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
 export type HistoryEntry = z.infer<typeof historyEntrySchema>
 
-/** Schema of a stored order. Amounts are in minor units of `currency`. */
+/** A stored order. Amounts are in minor units of `currency`. */
 export const orderRecordSchema = z.object({
   id: orderIdSchema,
   /** The sequential order number; null if the order was never placed. */
@@ -400,9 +399,9 @@ export type CommittedPage = { items: OrderRecord[]; next: string | null }
 export type OrderPage = CommittedPage & { stale: boolean }
 
 /**
- * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index,
- * or by `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and
- * still have a `next`.
+ * A query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by
+ * `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and still
+ * have a `next`.
  */
 export const orderPageQuerySchema = z.object({
   /** The orders that the user has placed. */
@@ -432,7 +431,7 @@ export const orderPageQuerySchema = z.object({
 /** A query for a page of orders. */
 export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 
-/** Schema of a query for the sales since the hour `from`, such as `2026-12-24T08`. */
+/** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
 export const summaryQuerySchema = orderPageQuerySchema
   .pick({ hasProvider: true })
   .extend({ from: text().max(40) })
@@ -444,7 +443,7 @@ export type SummaryQuery = z.infer<typeof summaryQuerySchema>
  * credits.
  */
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
-/** Schema of the sales summary on the admin dashboard. */
+/** The sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
   /**
    * The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and
@@ -465,9 +464,7 @@ export const orderSummarySchema = z.object({
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>
 
-/**
- * Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`.
- */
+/** An order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
   index: z.int().min(0),
   user: userIdSchema,

@@ -10,7 +10,7 @@ import type { Setting } from '../settings/setting.ts'
 /** Longest payment instructions, in characters. */
 export const instructionsLengthMax = 2_000
 
-/** Schema of a payment method. `online` is the shop's payment provider. */
+/** A payment method. `online` is the shop's payment provider. */
 export const paymentMethodSchema = z.enum(['online', 'bank-transfer', 'on-delivery'])
 /** How a shopper pays for an order. */
 export type PaymentMethod = z.infer<typeof paymentMethodSchema>
@@ -21,10 +21,7 @@ const manualMethodSchema = z.object({
   instructions: text().max(instructionsLengthMax),
 })
 
-/**
- * Schema of the manual payment methods. The state machine copies instructions into invoices, so never narrow
- * it.
- */
+/** The manual payment methods. The state machine copies instructions into invoices, so never narrow it. */
 const paymentSettingsSchema = z.object({
   /** Without `account`, the instructions name it, as in countries that have no IBAN. */
   bankTransfer: manualMethodSchema.extend({ account: bankAccountSchema.optional() }),

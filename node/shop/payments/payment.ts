@@ -5,13 +5,12 @@ import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
 import { isInReview } from '../orders/ledger/holds.ts'
 import type { OrderRecord } from '../orders/order.ts'
 
-/** Schema of the id of an object at the provider. */
+/** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
-/** Schema of a gateway's id. */
 export const gatewayIdSchema = text().regex(/^[a-z][a-z0-9-]{0,31}$/)
 /** The id under which `--payment-url` is offered. */
 export const paymentPageId = 'page'
-/** Schema of the name of a provider or a brand. */
+/** The name of a provider or a brand. */
 export const providerNameSchema = text().min(1).max(40)
 /** The most refunds of one payment that are read from its provider. */
 export const refundsMax = 500
@@ -27,7 +26,7 @@ export const listedMax = 100
 /** The name is stored too, because the gateway may be removed. */
 const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
-/** Schema of a session, as the provider reports it. */
+/** A session, as the provider reports it. */
 export const sessionReportSchema = z.object({
   ...gatewayFields,
   id: providerIdSchema,
@@ -59,7 +58,7 @@ export type Session = z.infer<typeof sessionSchema>
 
 const outcomeSchema = z.enum(['pending', 'succeeded', 'failed'])
 
-/** Schema of a refund, as the provider reports it. */
+/** A refund, as the provider reports it. */
 export const refundReportSchema = z.object({
   /** Null if the provider has not created the refund. */
   id: providerIdSchema.nullable(),
@@ -97,7 +96,7 @@ export type Refund = z.infer<typeof refundSchema>
 /** The `failure` of a refund that staff withdrew before it was sent. */
 export const withdrawnFailure = 'withdrawn by staff'
 
-/** Schema of a dispute, as the provider reports it. An inquiry that closes counts as `won`. */
+/** A dispute, as the provider reports it. An inquiry that closes counts as `won`. */
 export const disputeSchema = z.object({
   id: providerIdSchema,
   payment: providerIdSchema,
@@ -110,7 +109,7 @@ export const disputeSchema = z.object({
 /** A shopper's dispute of a payment with their bank. */
 export type Dispute = z.infer<typeof disputeSchema>
 
-/** Schema of an order's sessions, refunds and disputes, oldest first. */
+/** An order's sessions, refunds and disputes, oldest first. */
 export const paymentRecordSchema = z.object({
   order: orderIdSchema,
   /** Also counts the unpaid sessions that were pruned. */
@@ -213,7 +212,7 @@ export function isPaidAtGateway({ history }: OrderRecord): boolean {
   )
 }
 
-/** Schema of the reasons why a request to a provider, or from it, fails. */
+/** The reasons why a request to a provider, or from it, fails. */
 export const failureSchema = z.enum([
   'unreachable',
   'server-error',
@@ -230,7 +229,7 @@ export const failureSchema = z.enum([
 /** Why a request to a provider, or from it, failed. */
 export type Failure = z.infer<typeof failureSchema>
 
-/** Schema of one node's connection to one provider. */
+/** One node's connection to one provider. */
 export const connectionSchema = z.object({
   ...gatewayFields,
   mode: z.enum(['live', 'test']),
@@ -243,7 +242,6 @@ export const connectionSchema = z.object({
 /** One node's connection to one provider. */
 export type Connection = z.infer<typeof connectionSchema>
 
-/** Schema of the gateways of one node. */
 export const nodeGatewaysSchema = z.object({
   node: nodeNameSchema,
   isPrimary: z.boolean(),
@@ -253,8 +251,8 @@ export const nodeGatewaysSchema = z.object({
 export type NodeGateways = z.infer<typeof nodeGatewaysSchema>
 
 /**
- * Schema of a payment that staff must settle: this shop does not have its order, as after a restore, or
- * can't ask whether it was made.
+ * A payment that staff must settle: this shop does not have its order, as after a restore, or can't ask
+ * whether it was made.
  */
 export const unmatchedPaymentSchema = z.object({
   ...gatewayFields,
@@ -273,7 +271,7 @@ const orderAmountsSchema = z.array(
   z.object({ ...gatewayFields, order: orderIdSchema, number: text(), amount: z.int() }),
 )
 
-/** Schema of the work that is left, with the newest orders of each kind. */
+/** The work that is left, with the newest orders of each kind. */
 export const backlogSchema = z.object({
   /** How many orders the primary asks each gateway about. */
   openOrders: z.array(z.object({ gateway: gatewayIdSchema, count: z.int() })),

@@ -20,7 +20,6 @@ export const unpaidLimitMax = 1_000_000
 
 const unpaidLimitSchema = z.int().min(1).max(unpaidLimitMax)
 
-/** Schema of the checkout settings. */
 export const checkoutSettingsSchema = z.object({
   /** Where the shop is. It is the destination of estimates, of pickups, and of orders without a country. */
   country: countrySchema.nullable(),

@@ -8,8 +8,8 @@ import { allocate, scale, sum } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, type TaxLine, type Totals } from './totals.ts'
 
 /**
- * Schema of a credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include
- * tax only if prices do.
+ * A credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include tax only
+ * if prices do.
  */
 export const creditSchema = z.object({
   /**

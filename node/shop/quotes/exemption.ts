@@ -5,9 +5,9 @@ import { text } from '../../util/id-schemas.ts'
 export const exemptionNoteLengthMax = 300
 
 /**
- * Schema of why no tax is charged at a destination. `export`: the goods leave the shop's tax area.
- * `small-business`: the shop is below the threshold for charging tax. `not-registered`: the shop need not
- * collect tax there. `other`: see `note`.
+ * Why no tax is charged at a destination. `export`: the goods leave the shop's tax area. `small-business`:
+ * the shop is below the threshold for charging tax. `not-registered`: the shop need not collect tax there.
+ * `other`: see `note`.
  */
 export const exemptionSchema = z.object({
   reason: z.enum(['export', 'small-business', 'not-registered', 'other']),

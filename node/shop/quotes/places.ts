@@ -11,19 +11,19 @@ export const rangeMark = '...'
 /** Longest postal code of a rate, in characters. */
 const postalPrefixLengthMax = 10
 
-/** Schema of an ISO 3166-1 alpha-2 code. */
+/** An ISO 3166-1 alpha-2 code. */
 export const countrySchema = text().regex(/^[A-Z]{2}$/, 'must be a two-letter country code, such as DE')
-/** Schema of a country, or `otherCountries`. */
+/** A country, or `otherCountries`. */
 export const countryOrOthersSchema = text().regex(
   /^(?:[A-Z]{2}|\*)$/,
   'must be a two-letter country code, such as DE, or *',
 )
-/** Schema of a region as addresses store it, such as `NY`. */
+/** A region as addresses store it, such as `NY`. */
 export const regionSchema = text().min(1).max(100)
-/** Schema of a postal code or its start, without spaces and hyphens. */
+/** A postal code or its start, without spaces and hyphens. */
 export const postalPrefixSchema = text().regex(/^[A-Z0-9]{1,10}$/, 'must be up to ten letters and digits')
 
-/** Schema of a country, or a part of one. */
+/** A country, or a part of one. */
 export const placeSchema = z.object({
   country: countrySchema,
   region: regionSchema.nullable(),

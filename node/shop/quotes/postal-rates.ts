@@ -12,7 +12,7 @@ import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 /** Largest table as JSON. With the settings, it must fit in one command. */
 export const postalRatesSizeBytesMax = 2_600_000
 
-/** Schema of what the settings say about the table. */
+/** What the settings say about the table. */
 export const postalRatesSummarySchema = z.object({
   count: z.int().min(1),
   countries: z.array(countrySchema).max(300),

@@ -23,7 +23,6 @@ import type { TaxPart, TaxRate } from './tax-rate.ts'
 import { findClassRate, findTax, type TaxRules } from './tax.ts'
 import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './totals.ts'
 
-/** Schema of a quote. */
 export const quoteSchema = totalsSchema.extend({
   /** With the value that it had then, which an edit of the order applies again. */
   discountCode: appliedDiscountSchema.nullable(),

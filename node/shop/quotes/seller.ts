@@ -6,7 +6,7 @@ export const paymentTermDaysDefault = 14
 /** The longest payment term. */
 export const paymentTermDaysMax = 365
 
-/** Schema of the seller as invoices name it. Its country is the shop's. */
+/** The seller as invoices name it. Its country is the shop's. */
 export const sellerSchema = z.object({
   name: text().min(1).max(200),
   /** The street and number, with line breaks. Without `city`, it is the whole address. */

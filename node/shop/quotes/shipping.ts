@@ -17,7 +17,7 @@ export const pickupInstructionsLengthMax = 500
 const weightSchema = z.int().min(0).max(1_000_000_000)
 const placesSchema = z.array(placeSchema).max(placesMax).optional()
 
-/** Schema of a shipping method with its price for one cart and destination. */
+/** A shipping method with its price for one cart and destination. */
 export const shippingOptionSchema = z.object({
   name: text().min(1).max(shippingMethodLengthMax),
   price: priceAmountSchema,
@@ -30,7 +30,7 @@ export const shippingOptionSchema = z.object({
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
 
 /**
- * Schema of a shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null
+ * A shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null
  * conditions do not apply. Subtotals are after the discount.
  */
 export const shippingRateSchema = shippingOptionSchema.extend({

@@ -21,7 +21,6 @@ const taxPartSchema = z.object({
 /** A named tax, such as GST. */
 export type TaxPart = z.infer<typeof taxPartSchema>
 
-/** Schema of a tax rate. */
 export const taxRateSchema = z.object({
   country: countryOrOthersSchema,
   region: regionSchema.nullable(),

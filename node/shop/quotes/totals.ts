@@ -5,7 +5,7 @@ import { text } from '../../util/id-schemas.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from './rounding.ts'
 import type { TaxPart } from './tax-rate.ts'
 
-/** Schema of the net amount that is taxed at one rate, and its tax. */
+/** The net amount that is taxed at one rate, and its tax. */
 export const taxLineSchema = z.object({
   rate: text(),
   net: z.int(),
@@ -19,10 +19,7 @@ export const taxLineSchema = z.object({
 /** The net amount that is taxed at one rate, and its tax. */
 export type TaxLine = z.infer<typeof taxLineSchema>
 
-/**
- * Schema of the totals of an order. Amounts outside `taxes` and `total` include tax only if
- * `pricesIncludeTax`.
- */
+/** The totals of an order. Amounts outside `taxes` and `total` include tax only if `pricesIncludeTax`. */
 export const totalsSchema = z.object({
   pricesIncludeTax: z.boolean(),
   /** `amount` is the unit price times the quantity, and `discount` is the line's share of the discount. */

@@ -17,7 +17,7 @@ import {
 } from './redirect.ts'
 import type { RedirectRows, RedirectTable } from './redirects-table.ts'
 
-/** Schema of a stored redirect that a command changes. Without `revision`, any will do. */
+/** A stored redirect that a command changes. Without `revision`, any will do. */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
 
 function refuse(code: 'conflict' | 'invalid-request', path: string, message: Message): ApplyOutcome<never> {

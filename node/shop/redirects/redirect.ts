@@ -21,7 +21,7 @@ export const redirectsPerCommandMax = 100
 /** The most redirects in a row that staff can set up. */
 const chainLengthMax = 10
 
-/** Schema of what staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
+/** What staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
 export const redirectFieldsSchema = z.object({
   path: text().min(2).max(urlLengthMax),
   target: text().min(1).max(urlLengthMax),
@@ -29,7 +29,7 @@ export const redirectFieldsSchema = z.object({
 /** An old URL and where it leads. */
 export type RedirectFields = z.infer<typeof redirectFieldsSchema>
 
-/** Schema of a stored redirect. A null `target` is the tombstone of a deleted one. */
+/** A stored redirect. A null `target` is the tombstone of a deleted one. */
 export const redirectRowSchema = z.object({
   id: text(),
   path: text(),
@@ -103,7 +103,7 @@ export function checkChain(
   return null
 }
 
-/** Schema of what an import does with a redirect. */
+/** What an import does with a redirect. */
 export const outcomeSchema = z.union([
   z.enum(['created', 'updated', 'unchanged']),
   z.object({ reason: messageSchema }),
@@ -124,7 +124,6 @@ export function planImport(
 
 /** The length limit of a path that is counted as not found. */
 export const brokenPathLengthMax = 200
-/** Schema of a broken link. */
 export const brokenLinkSchema = z.object({
   path: text().max(brokenPathLengthMax),
   visitors: z.int().min(1),

@@ -21,7 +21,7 @@ export const lineQuantityMax = 1_000_000
 
 const baseSchema = z.object({ order: orderIdSchema, revision: z.int().min(0).optional() })
 
-/** Schema of a draft. With `edit` or `exchange`, it has the contact and the note of that order. */
+/** A draft. With `edit` or `exchange`, it has the contact and the note of that order. */
 export const draftSchema = z.object({
   lines: z
     .array(
@@ -68,7 +68,7 @@ export const draftSchema = z.object({
 /** The items, prices and customer of an order as staff enter them. */
 export type Draft = z.infer<typeof draftSchema>
 
-/** Schema of what a draft would become. */
+/** What a draft would become. */
 export const previewSchema = z.object({
   lines: itemsSchema.shape.lines,
   quote: quoteSchema,

@@ -5,7 +5,7 @@ import type { Setting } from '../settings/setting.ts'
 
 /** The longest wait for a backorder, in days. Google takes no date that is more than a year ahead. */
 export const backorderDaysMax = 360
-/** Schema of the time within which the merchant expects to ship a backorder. */
+/** The time within which the merchant expects to ship a backorder. */
 export const backorderSchema = z.object({ shipsWithinDays: z.int().min(1).max(backorderDaysMax) })
 /** The backorder settings. Without another agreement, sellers in the EU and the US have 30 days. */
 export const backorderSetting: Setting<z.output<typeof backorderSchema>> = {

@@ -15,10 +15,10 @@ export const stockChangesMax = 500
  */
 export const lowQuantityMax = 5
 
-/** Schema of a quantity that staff set, add or subtract. */
+/** A quantity that staff set, add or subtract. */
 export const stockQuantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
 
-/** Schema of the stock of a tracked variant. */
+/** The stock of a tracked variant. */
 export const stockLevelSchema = z.object({
   /** The units that can still be ordered. It is negative if the variant is oversold. */
   quantity: z.int(),
@@ -28,7 +28,7 @@ export const stockLevelSchema = z.object({
 /** The stock of a tracked variant. A variant without one is not tracked, and always sells. */
 export type StockLevel = z.infer<typeof stockLevelSchema>
 
-/** Schema of a change to the stock of one variant. */
+/** A change to the stock of one variant. */
 export const stockChangeSchema = z.object({
   variant: variantIdSchema,
   /** False stops tracking. Any other change starts it, with a quantity of 0 and without overselling. */
@@ -45,7 +45,7 @@ export const stockChangeSchema = z.object({
 /** A change to the stock of one variant. */
 export type StockChange = z.infer<typeof stockChangeSchema>
 
-/** Schema of a variant with its stock, which is null if it is not tracked. */
+/** A variant with its stock, which is null if it is not tracked. */
 export const variantStockSchema = z.object({ variant: variantIdSchema, level: stockLevelSchema.nullable() })
 /** A variant with its stock. */
 export type VariantStock = z.infer<typeof variantStockSchema>
@@ -53,9 +53,7 @@ export type VariantStock = z.infer<typeof variantStockSchema>
 /** A variant whose precondition failed, with its current quantity, which is null if it is not tracked. */
 export type StockConflict = { readonly variant: VariantId; readonly quantity: number | null }
 
-/**
- * Schema of a variant with its stock and with what staff know it by. `title` includes the product's title.
- */
+/** A variant with its stock and with what staff know it by. `title` includes the product's title. */
 export const stockItemSchema = variantStockSchema.extend({
   sku: skuSchema.nullable(),
   handle: handleSchema,
@@ -71,12 +69,12 @@ export function toStockItem(info: Omit<VariantInfo, 'image' | 'price'>, level: S
   return { variant: id, level, sku, handle, title: fullTitle(info), status }
 }
 
-/** Schema of the filters that select tracked variants. */
+/** The filters that select tracked variants. */
 export const trackedFilterSchema = z.enum(['tracked', 'low', 'sold-out'])
 /** A filter that selects tracked variants. `low` includes the sold-out and the oversold ones. */
 export type TrackedFilter = z.infer<typeof trackedFilterSchema>
 
-/** Schema of what a file says about the stock of one variant. */
+/** What a file says about the stock of one variant. */
 export const importedStockSchema = z.union([
   /** The variant is not tracked. */
   z.literal('untracked'),
@@ -91,11 +89,10 @@ export const importedStockSchema = z.union([
 export type ImportedStock = z.infer<typeof importedStockSchema>
 
 /**
- * Schema of the stock of each variant in a product change, in the same order. Null leaves a variant's stock
- * as it is.
+ * The stock of each variant in a product change, in the same order. Null leaves a variant's stock as it is.
  */
 export const importedStocksSchema = z.array(importedStockSchema.nullable()).max(variantsMax)
-/** Schema of a product change with the stock of the variants that it names. */
+/** A product change with the stock of the variants that it names. */
 export const importedProductSchema = z.object({
   change: productChangeSchema,
   stock: importedStocksSchema.optional(),
@@ -117,8 +114,7 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
 }
 
 /**
- * Schema of a variant of which an order wants more than the `available` units. They are null unless the stock
- * is low.
+ * A variant of which an order wants more than the `available` units. They are null unless the stock is low.
  */
 export const shortageSchema = z.object({
   ...variantReferenceShape,

@@ -13,12 +13,12 @@ export const wordingLengthMax = 1_000
 
 /** `pending` has never confirmed. Only `subscribed` may get campaigns. */
 export const subscriberStatuses = ['subscribed', 'unsubscribed', 'pending'] as const
-/** Schema of a subscriber's id. It has the form of an order's, with which a restore repeats an erasure. */
+/** A subscriber's id. It has the form of an order's, with which a restore repeats an erasure. */
 export const subscriberIdSchema = orderIdSchema
-/** Schema of the random part of a link. */
+/** The random part of a link. */
 export const secretSchema = text().max(40)
 
-/** Schema of what somebody has agreed to, where and when. */
+/** What somebody has agreed to, where and when. */
 export const consentSchema = z.object({
   source: z.enum(['checkout', 'footer', 'api', 'import']),
   /** The text that was shown. For an import, what staff say about the consent. */
@@ -27,7 +27,7 @@ export const consentSchema = z.object({
   requestedAt: text(),
 })
 
-/** Schema of an address that is on the mailing list, has left it, or has asked to join it. */
+/** An address that is on the mailing list, has left it, or has asked to join it. */
 export const subscriberSchema = consentSchema.extend({
   id: subscriberIdSchema,
   email: text().max(254),
@@ -45,7 +45,7 @@ export const subscriberSchema = consentSchema.extend({
 /** An address that is on the mailing list, has left it, or has asked to join it. */
 export type Subscriber = z.infer<typeof subscriberSchema>
 
-/** Schema of the query for a page of subscribers, newest first. */
+/** The query for a page of subscribers, newest first. */
 export const subscriberQuerySchema = z.object({
   status: z.enum(subscriberStatuses),
   cursor: z.int().optional(),

@@ -4,12 +4,10 @@ import { orderIdSchema, text } from '../../util/id-schemas.ts'
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
 
-/**
- * Schema of a withdrawal's id. It has the form of an order's id, so that an erasure records both in one list.
- */
+/** A withdrawal's id. It has the form of an order's id, so that an erasure records both in one list. */
 export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
 
-/** Schema of what the consumer declared. Anybody can submit one, so none of it is verified. */
+/** What the consumer declared. Anybody can submit one, so none of it is verified. */
 export const statementSchema = z.object({
   name: text().min(1).max(statementLengthsMax.name),
   /** Where the receipt goes. */
@@ -22,7 +20,6 @@ export const statementSchema = z.object({
 /** What the consumer declared. It is personal data. */
 export type Statement = z.infer<typeof statementSchema>
 
-/** Schema of a stored withdrawal. */
 export const withdrawalSchema = z.object({
   id: withdrawalIdSchema,
   receivedAt: text(),
@@ -55,7 +52,7 @@ export const withdrawalsPerPageMax = 200
 /** Open withdrawals are counted up to this number. */
 export const openCountMax = 1_000
 
-/** Schema of a query for withdrawals, newest first. Filters are combined with AND. */
+/** A query for withdrawals, newest first. Filters are combined with AND. */
 export const withdrawalQuerySchema = z.object({
   status: z.enum(['open', 'resolved']).optional(),
   order: orderIdSchema.optional(),

@@ -17,7 +17,7 @@ import {
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
 
-/** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
+/** The body of `order.transition`. Amounts are in minor units, and include tax. */
 export const transitionBody = z.object({
   order: orderIdSchema,
   to: z.enum([
@@ -134,7 +134,7 @@ export type Plan = Partial<
  */
 export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
 
-/** Schema of the body of `order.correct`. */
+/** The body of `order.correct`. */
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({
   contact: contactSchema,
   /** Accepts an address to which the order's shipping method does not go, or costs another price. */
@@ -143,19 +143,19 @@ export const correctionBody = transitionBody.pick({ order: true, by: true, revis
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
 
-/** Schema of the body of `order.update-metadata`. */
+/** The body of `order.update-metadata`. */
 export const metadataBody = transitionBody
   .pick({ order: true, revision: true })
   .extend({ metadata: metadataPatchSchema })
 /** The body of `order.update-metadata`. */
 export type MetadataBody = z.infer<typeof metadataBody>
 
-/** Schema of the body of `order.delete`. */
+/** The body of `order.delete`. */
 export const deletionBody = transitionBody.pick({ order: true, by: true })
 /** The body of `order.delete`. */
 export type DeletionBody = z.infer<typeof deletionBody>
 
-/** Schema of the body of `order.release`. */
+/** The body of `order.release`. */
 export const releaseBody = transitionBody.pick({ order: true }).extend({
   /** Whether to issue the invoice and credit notes that were withheld. */
   issueDocuments: z.boolean(),
@@ -167,10 +167,10 @@ export type Release = Omit<z.infer<typeof releaseBody>, 'order'>
 
 /** The most orders in one `order.pack`. */
 export const packedOrdersMax = 200
-/** Schema of the body of `order.pack`. */
+/** The body of `order.pack`. */
 export const packingBody = z.object({ orders: z.array(orderIdSchema).max(packedOrdersMax) })
 
-/** Schema of the body of `order.release-hold`. */
+/** The body of `order.release-hold`. */
 export const holdBody = transitionBody.pick({ order: true }).extend({ hold: releasableHoldSchema })
 /** The body of `order.release-hold`. */
 export type HoldBody = z.infer<typeof holdBody>

@@ -17,7 +17,7 @@ export const choiceFields = {
   paymentMethod: paymentMethodSchema.optional(),
 }
 
-/** Schema of an order intent, as stored in the outbox, the cart document and the log. */
+/** An order intent, as stored in the outbox, the cart document and the log. */
 export const orderIntentSchema = z.object({
   id: orderIdSchema,
   user: userIdSchema,

@@ -1,8 +1,6 @@
 import { z } from 'zod'
 
-/**
- * Schema of the review after a restore or recovery. `orders` counts the listed ones, up to `reviewCountMax`.
- */
+/** The review after a restore or recovery. `orders` counts the listed ones, up to `reviewCountMax`. */
 export const reviewSchema = z.object({ isOpen: z.boolean(), orders: z.int() })
 /** The state of the review after a restore or recovery. */
 export type Review = z.infer<typeof reviewSchema>

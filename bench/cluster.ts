@@ -215,7 +215,8 @@ export class Cluster {
 
   /** Like `runLoad`, and also returns what an operation costs the nodes. */
   async measure(limit: Limit, operation: (number: number) => Promise<unknown>): Promise<Load> {
-    const [cpuBeforeMs, bytesBefore] = [this.cpuMs(), this.#sumField('io', 'write_bytes')]
+    const cpuBeforeMs = this.cpuMs()
+    const bytesBefore = this.#sumField('io', 'write_bytes')
     const { count, perSecond, p99Ms } = await runLoad(limit, operation)
     return {
       perSecond,

@@ -14,7 +14,8 @@ import { scenarios } from './scenarios.ts'
 import { findBase, findHead, type Tree } from './trees.ts'
 
 function describeRun(): string {
-  const [date, cores] = [new Date().toISOString().slice(0, 10), cpus()]
+  const date = new Date().toISOString().slice(0, 10)
+  const cores = cpus()
   const polyfill = 'Temporal' in globalThis ? '' : ' with a polyfill of Temporal'
   const model = cores[0]?.model ?? 'an unknown CPU'
   return `${date}, ${cores.length} cores of ${model}, Node.js ${process.versions.node}${polyfill}`
@@ -70,7 +71,8 @@ async function measure(
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
   if (options.large !== undefined) return await measureLarge(options.large, options)
-  const [base, head] = [findBase(options.against), findHead()]
+  const base = findBase(options.against)
+  const head = findHead()
   const bundle = ({ root }: Tree): Variables | null =>
     options.usesCheckout || !existsSync(join(root, 'scripts/package/main.ts'))
       ? null

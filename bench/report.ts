@@ -50,7 +50,8 @@ function compare(figures: Scenario['figures'], samples: Pair<readonly Sample[]>,
   return Object.entries(figures).map(([key, figure]) => {
     const pick = (sample: Sample | undefined): number => sample?.[key] ?? Number.NaN
     const combine = figure.isCount === true ? sum : median
-    const [base, head] = [combine(samples.base.map(pick)), combine(samples.head.map(pick))]
+    const base = combine(samples.base.map(pick))
+    const head = combine(samples.head.map(pick))
     const ratios = samples.head.map((sample, round) => pick(sample) / pick(samples.base[round]))
     const ratio = (baseName === fixedBase ? figure.ratioToFixedBase : undefined) ?? figure.ratio
     if (ratio !== undefined)
@@ -87,8 +88,10 @@ export function renderTable(rows: readonly Row[], names: Pair<string>, caption: 
  * @throws If its markers are missing.
  */
 export function replaceTable(document: string, scenario: string, table: string): string {
-  const [begin, end] = [`<!-- bench: ${scenario} -->`, `<!-- bench: end of ${scenario} -->`]
-  const [from, to] = [document.indexOf(begin), document.indexOf(end)]
+  const begin = `<!-- bench: ${scenario} -->`
+  const end = `<!-- bench: end of ${scenario} -->`
+  const from = document.indexOf(begin)
+  const to = document.indexOf(end)
   if (from < 0 || to < from) throw new Error(`the report lacks ${begin} or ${end}`)
   return `${document.slice(0, from)}${begin}\n\n${table}\n\n${document.slice(to)}`
 }

@@ -73,7 +73,8 @@ export function generateCatalog(first: number, count: number): string {
   const random = seededRandom(1)
   const text = (length: number): string => Array.from({ length }, () => random.pick(words)).join(' ')
   const rows = Array.from({ length: count }, (_, position) => {
-    const [number, price] = [first + position, `${5 + random.below(200)}.99`]
+    const number = first + position
+    const price = `${5 + random.below(200)}.99`
     const product =
       `${text(2)} ${number},<p>${text(40)}</p>,` +
       `Vendor ${random.below(200)},Category ${random.below(50)},${text(1)}`

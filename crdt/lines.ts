@@ -29,7 +29,8 @@ type Sortable = { readonly variant: string; readonly metadata?: Metadata | undef
 /** Orders lines by variant id, and then by metadata. The line without any comes first. */
 export function compareLines(one: Sortable, other: Sortable): number {
   if (one.variant !== other.variant) return one.variant < other.variant ? -1 : 1
-  const [first, second] = [JSON.stringify(one.metadata) ?? '', JSON.stringify(other.metadata) ?? '']
+  const first = JSON.stringify(one.metadata) ?? ''
+  const second = JSON.stringify(other.metadata) ?? ''
   return first < second ? -1 : Number(first > second)
 }
 

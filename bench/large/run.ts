@@ -65,7 +65,8 @@ async function measure(run: Run, watchers: Watchers, name: string, phase: Phase)
   const outcome = await Promise.race([watchers.signal, work])
   const toMs = Date.now()
   await sleep(flushMs)
-  const [visits, requests] = [run.shoppers.failures.splice(0), run.staff.failures.splice(0)]
+  const visits = run.shoppers.failures.splice(0)
+  const requests = run.staff.failures.splice(0)
   for (const lines of [visits, requests])
     for (const line of lines.slice(0, printedLinesMax)) console.error(line)
   const result = {

@@ -42,7 +42,8 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
   const curves = sides.map((side) => {
     const points = measuredSizes.map((size) => {
       const isUpper = side === (getCost('base', size) > getCost('head', size) ? 'base' : 'head')
-      const [x, y] = [toX(size), toY(getCost(side, size))]
+      const x = toX(size)
+      const y = toY(getCost(side, size))
       return { x, y, labelY: y + (isUpper ? -10 : 20), label: format(getCost(side, size)) }
     })
     const dashes = side === 'base' ? ' stroke-dasharray="6 4"' : ''

@@ -82,7 +82,8 @@ export class Experiment {
 
   /** Returns what each node spent during `work`, above idle. */
   async #watch(work: () => Promise<unknown>): Promise<{ spentMs: number[]; elapsedMs: number }> {
-    const [before, startedMs] = [this.#cluster.eventLoopsMs(), performance.now()]
+    const before = this.#cluster.eventLoopsMs()
+    const startedMs = performance.now()
     await work()
     const elapsedMs = performance.now() - startedMs
     const spentMs = this.#cluster

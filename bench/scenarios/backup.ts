@@ -65,7 +65,8 @@ export const backup = defineScenario({
         loads.set(cluster, await measureOrders(run, cluster, counts))
         await waitForCopy()
       }
-      const [on, encrypted] = [loads.get(shipping)!, loads.get(encrypting)!]
+      const on = loads.get(shipping)!
+      const encrypted = loads.get(encrypting)!
       head.push({
         without: off.perSecond,
         with: on.perSecond,

@@ -72,7 +72,8 @@ async function measureOrders(
   cluster: Cluster,
   json: object,
 ): Promise<Load & { count: number }> {
-  const [warmUp, count] = [scale(ordersPerRound / 2), scale(ordersPerRound)]
+  const warmUp = scale(ordersPerRound / 2)
+  const count = scale(ordersPerRound)
   const guests = await fillCarts(cluster, warmUp + count)
   const order = (number: number) =>
     cluster.http.expect(201, cluster.randomUrl(), '/api/orders', createPost(cycle(guests, number), json))

@@ -21,7 +21,8 @@ const overloadConnections = 1_000
 async function offer(cluster: Cluster, guests: readonly Guest[], connections: number, durationMs: number) {
   const url = cycle(cluster.urls, 0)
   const servedMs: number[] = []
-  let [shed, errors] = [0, 0]
+  let shed = 0
+  let errors = 0
   await cluster.http.connect(url, connections)
   const { perSecond } = await cluster.measure({ connections, durationMs }, async (number) => {
     const sentMs = performance.now()

@@ -15,7 +15,8 @@ import { defineScenario, noise, type Run } from '../scenario.ts'
 import { createGuests, createPost, cycle, putLamp, type Guest } from '../shop.ts'
 import { sum } from '../statistics.ts'
 
-const [mailsPerOrder, webhooksPerOrder] = [5, 3]
+const mailsPerOrder = 5
+const webhooksPerOrder = 3
 /** The round trip to the SMTP server and to the webhook's receiver. */
 const roundTripMs = 30
 const deliveryTimeoutMs = 300_000
@@ -131,7 +132,8 @@ async function sell({ cluster, mails, webhooks }: Shop, count: number) {
   mails.mails.length = 0
   webhooks.clear()
   const primary = cluster.urls.indexOf((await cluster.primary()).url)
-  const [before, startedMs] = [cluster.cpuByNodeMs(), performance.now()]
+  const before = cluster.cpuByNodeMs()
+  const startedMs = performance.now()
   await runLoad({ count, connections }, (number) =>
     orderPayAndShip(cluster, cycle(guests, number), cluster.randomUrl()),
   )
@@ -182,7 +184,8 @@ export const realOrders = defineScenario({
     primaryPercent: { name: 'the primary’s share on six nodes', unit: '%', value: { max: 100 / 3 } },
   },
   async run(run) {
-    const [{ base, head }, primaryPercent] = [await compare(run), await measureShare(run)]
+    const { base, head } = await compare(run)
+    const primaryPercent = await measureShare(run)
     return {
       base: base.map((round) => ({ ...round, primaryPercent: Number.NaN })),
       head: head.map((round) => ({ ...round, primaryPercent })),

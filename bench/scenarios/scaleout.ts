@@ -39,10 +39,8 @@ async function measureCurve({ clusters, scale }: Run) {
     const small = stack.use(await cluster.prepareAnother(clusterOptions))
     await small.launch('up', '1', '--no-sample')
     await putLamp(small)
-    const [experiment, reference] = [
-      await startExperiment(cluster, scale),
-      await startExperiment(small, scale),
-    ]
+    const experiment = await startExperiment(cluster, scale)
+    const reference = await startExperiment(small, scale)
     return { experiment, reference, sample: { [`cost${referenceSize}`]: 1 } as Record<string, number> }
   })
   await mapBoth(

@@ -42,7 +42,8 @@ async function measureRound(shops: readonly Storefront[], first: number, count: 
 
 /** Returns the results by round and then by shop. */
 async function measureRounds({ scale }: Run, shops: readonly Storefront[]) {
-  const [warmUp, count] = [scale(counts.warmUp), scale(counts.round)]
+  const warmUp = scale(counts.warmUp)
+  const count = scale(counts.round)
   await measureRound(shops, 0, warmUp)
   const rounds = []
   while (rounds.length < scale(counts.rounds))
@@ -91,7 +92,8 @@ export const visit = defineScenario({
     return run.bySide((cluster) => {
       const at = all.indexOf(cluster)
       return alone.map((round, number) => {
-        const [one, three] = [round[at]!, together[number]![at]!]
+        const one = round[at]!
+        const three = together[number]![at]!
         return {
           ...one,
           oneMs: one.cpuMs,

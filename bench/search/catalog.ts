@@ -47,7 +47,8 @@ export function createProductGenerator(): (number: number) => Required<SamplePro
   const invent = (): string =>
     Array.from({ length: 2 + random.below(3) }, () => random.pick(syllables)).join('')
   return (number) => {
-    const [one, other] = [random.pick(products), random.pick(products)]
+    const one = random.pick(products)
+    const other = random.pick(products)
     const values = [0, 1, 2].map((at) => colors[(number + at) % colors.length] ?? '')
     const details = `${invent()} ${invent()} ${commonWords.join(' ')}`
     return {

@@ -58,7 +58,8 @@ function dropsAllKeys({ settings }: Host, secret: string): boolean {
 /** Returns the announced address for a new `--p2p`. What NAT maps from another port or IP address stays. */
 function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Changes {
   if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
-  const [announced, before] = [splitHostPort(SOUK_P2P_PUBLIC), splitHostPort(SOUK_P2P)]
+  const announced = splitHostPort(SOUK_P2P_PUBLIC)
+  const before = splitHostPort(SOUK_P2P)
   const host =
     announced.host === before.host && isHostSpecific('SOUK_P2P', p2p) ? splitHostPort(p2p) : announced
   const port = announced.port === before.port ? p2p || ':9080' : SOUK_P2P_PUBLIC
@@ -70,7 +71,8 @@ function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: stri
  * `--public-url`.
  */
 function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Changes): Changes {
-  const [former, next] = [findDomain(settings), URL.parse(SOUK_PUBLIC_URL)?.hostname]
+  const former = findDomain(settings)
+  const next = URL.parse(SOUK_PUBLIC_URL)?.hostname
   // The operator's own certificate may not cover it.
   if (former === null || next === undefined || next === former || settings['SOUK_TLS_CERT_FILE']) return {}
   const aliases = new Set([...(settings['SOUK_ALIAS']?.split(',') ?? []), former])

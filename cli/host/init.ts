@@ -145,7 +145,8 @@ export async function findOtherNames(
   if (https === null || https.files !== null) return {}
   const { name: domain, aliases, otherNames } = https
   const bare = domain.replace(/^www\./, '')
-  const [alias, admin] = [bare === domain ? `www.${domain}` : bare, `admin.${bare}`]
+  const alias = bare === domain ? `www.${domain}` : bare
+  const admin = `admin.${bare}`
   const own = await machine.resolve(domain)
   const isUsable = async (name: string): Promise<boolean> => {
     const addresses = otherNames.includes(name) ? [] : await machine.resolve(name)

@@ -13,7 +13,8 @@ const chunkLengthMin = 64 * 1024
 
 /** Returns the ZIP64 end record and its locator for a classic end record (APPNOTE.TXT, 4.3.14 to 4.3.16). */
 function toZip64End(end: Buffer, entries: number): Buffer {
-  const [size, offset] = [end.readUInt32LE(12), end.readUInt32LE(16)]
+  const size = end.readUInt32LE(12)
+  const offset = end.readUInt32LE(16)
   const record = Buffer.alloc(zip64EndLength)
   record.write('PK\x06\x06', 0)
   record.writeUInt32LE(44, 4)

@@ -99,10 +99,12 @@ function format(value: unknown): string | null {
 function toChange(field: string, before: string | null, after: string | null): FieldChange {
   if (before === null || after === null) return { ...fieldChange(field, before, null), after }
   const shorter = Math.min(before.length, after.length)
-  let [start, end] = [0, 0]
+  let start = 0
+  let end = 0
   while (start < shorter && before[start] === after[start]) start += 1
   while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end += 1
-  const [skippedStart, skippedEnd] = [Math.max(0, start - contextLength), Math.max(0, end - contextLength)]
+  const skippedStart = Math.max(0, start - contextLength)
+  const skippedEnd = Math.max(0, end - contextLength)
   const cut = (value: string): string =>
     (skippedStart > 0 ? '…' : '') +
     value.slice(skippedStart, value.length - skippedEnd).toWellFormed() +
@@ -118,11 +120,13 @@ function* compare(
   after: unknown,
   depthMax: number,
 ): Generator<Difference> {
-  const [was, is] = [format(before), format(after)]
+  const was = format(before)
+  const is = format(after)
   if (was === is) return
   const isPlain = (was !== null && !isNested(before)) || (is !== null && !isNested(after))
   if (isPlain || path.length === depthMax) return yield [path, was, is]
-  const [old, now] = [listFields(before), listFields(after)]
+  const old = listFields(before)
+  const now = listFields(after)
   for (const name of new Set([...old.keys(), ...now.keys()]))
     yield* compare([...path, name], old.get(name), now.get(name), depthMax)
 }

@@ -14,7 +14,8 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   if (one === other) return true
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
   if (Array.isArray(one) !== Array.isArray(other)) return false
-  const [left, right] = [new Map(Object.entries(one)), new Map(Object.entries(other))]
+  const left = new Map(Object.entries(one))
+  const right = new Map(Object.entries(other))
   return [...new Set([...left.keys(), ...right.keys()])].every((key) =>
     isSameJson(left.get(key), right.get(key)),
   )

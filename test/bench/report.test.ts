@@ -65,7 +65,9 @@ describe('an aim', () => {
   )
 
   test('is not applied to the rows of the sources, which follow those of the bundle', () => {
-    const [base, head, checkout] = [[{ cost: 2, wait: 1 }], [{ cost: 1, wait: 1 }], [{ cost: 4, wait: 1 }]]
+    const base = [{ cost: 2, wait: 1 }]
+    const head = [{ cost: 1, wait: 1 }]
+    const checkout = [{ cost: 4, wait: 1 }]
     expect(evaluate({ cost, wait }, { base, head, checkout }, 'old')).toMatchObject([
       { ratios: [0.5], aim: { isMet: true } },
       { figure: wait },

@@ -16,8 +16,10 @@ async function stock(app: TestNode): Promise<void> {
     const { json } = await fetchFrom(app, '/api/admin/images', { headers: asAdmin, type: 'image/jpeg', body })
     return String(json['src'])
   }
-  const [teal, plum] = [await upload('teal'), await upload('purple')]
-  const [images, price] = [[{ src: teal, alt: '' }], { amount: 100, currency: 'USD' }]
+  const teal = await upload('teal')
+  const plum = await upload('purple')
+  const images = [{ src: teal, alt: '' }]
+  const price = { amount: 100, currency: 'USD' }
   await put(app, 'products/jug', { title: 'Jug', images, variants: [{ price }] })
   await put(app, 'products/vase', { title: 'Vase', images, variants: [{ price, image: plum }] })
 }

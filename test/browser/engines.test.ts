@@ -133,7 +133,8 @@ for (const { name, requirements, launch } of engines)
       await tab.read('(navigator.serviceWorker.ready.then(() => (window.hasWorker = true)), 0)')
       await waitFor(tab, 'window.hasWorker')
       await visit(tab, `${proxy.url}/admin/shop`)
-      const [form, description] = [query('.brand-form'), query('[name=description]')]
+      const form = query('.brand-form')
+      const description = query('[name=description]')
       const send = (action: string) =>
         tab.read(`(${form}.action = '${action}', setTimeout(() => ${form}.requestSubmit(), 50))`)
       await tab.type('[name=description]', 'Typed')

@@ -245,7 +245,9 @@ describe.each([
 
     test('has a phone order, split shipment, exchange and dismissed packer, and exact books', async () => {
       const visit = () => shop.visit({ ...device, reducedMotion: 'reduce' })
-      const [owner, packer, caller] = [await visit(), await visit(), await visit()]
+      const owner = await visit()
+      const packer = await visit()
+      const caller = await visit()
       const { token } = await invite(shop.app, 'Mara', 'owner')
       await acceptInvitation(owner.page, `/admin/new-password?token=${token}`)
       await placeOrders(shop.app)

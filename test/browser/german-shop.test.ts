@@ -174,7 +174,8 @@ describe('a German shop', needs(chromium), () => {
   const shop = visitedShop(async () => {}, 1, {}, { currency: 'EUR' })
 
   test('sells with gross prices, two tax rates, a code and stock, and refunds a part', async () => {
-    const [merchant, shopper] = [await shop.visit(), await shop.visit()]
+    const merchant = await shop.visit()
+    const shopper = await shop.visit()
     await logInToAdmin(merchant.page)
     await setUpShop(merchant.page)
     await placeOrder(shopper.page)

@@ -9,7 +9,8 @@ import { setTimeout } from 'node:timers/promises'
 
 const noAuthentication = Buffer.from([5, 0])
 const reply = (code: number): Buffer => Buffer.from([5, code, 0, 1, 0, 0, 0, 0, 0, 0])
-const [succeeded, connectionRefused] = [reply(0), reply(5)]
+const succeeded = reply(0)
+const connectionRefused = reply(5)
 
 /** Browsers send the host as a name, also when it is an IP address. */
 function parseTarget(request: Buffer): { host: string; port: number } {

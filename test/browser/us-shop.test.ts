@@ -101,7 +101,8 @@ describe('a US shop', needs(chromium), () => {
   const shop = visitedShop(async () => {})
 
   test('adds sales tax by state and ZIP code without JavaScript, and refunds a part', async () => {
-    const [merchant, shopper] = [await shop.visit(), await shop.visit({ javaScriptEnabled: false })]
+    const merchant = await shop.visit()
+    const shopper = await shop.visit({ javaScriptEnabled: false })
     await logInToAdmin(merchant.page)
     await setUpShop(merchant.page)
     await placeOrder(shopper.page)

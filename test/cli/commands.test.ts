@@ -101,7 +101,8 @@ test('remove and drain wait until every other member has the images', async () =
   const { app, cluster } = await startShop({ nodes: 3 })
   const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const { api } = cluster.host('n1')
-  const [resume, slow] = [Promise.withResolvers<void>(), cluster.host('n3')]
+  const resume = Promise.withResolvers<void>()
+  const slow = cluster.host('n3')
   slow.images.writing = () => resume.promise
   void cluster.host('n2').api.images.add([{ width: 1, height: 1, bytes: new Uint8Array(1) }])
   await vi.waitFor(() => expect(api.cluster.view().fetching).toEqual(['n3']), waitTimeoutMs)

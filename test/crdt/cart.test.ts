@@ -163,7 +163,8 @@ describe('merge', () => {
   test('does not reuse a Yjs client id that the state contains', () => {
     const doc = create('lineage-1', 7)
     doc.edit(add(1), writer)
-    const [one, other] = [copy(doc, 7), copy(doc, 8)]
+    const one = copy(doc, 7)
+    const other = copy(doc, 8)
     const update = one.edit(add(1), otherWriter).update
     assert.ok(update)
     other.merge(doc.edit(add(1), writer).update as Uint8Array)
@@ -354,7 +355,8 @@ describe('lineages', () => {
     const lower = `a${'0'.repeat(32)}` as UserId
     cart.setForwardedTo(user)
     twin.setForwardedTo(lower)
-    const [fromCart, fromTwin] = [cart.encode(), twin.encode()]
+    const fromCart = cart.encode()
+    const fromTwin = twin.encode()
     cart.merge(fromTwin)
     twin.merge(fromCart)
     assert.deepEqual([cart.forwardedTo, twin.forwardedTo], [lower, lower])
@@ -366,7 +368,8 @@ describe('derived values', () => {
   test('are computed once, and again after each change', () => {
     const doc = create()
     doc.edit(add(1), otherWriter)
-    const [checkout, hash] = [doc.checkout(), doc.contentHash()]
+    const checkout = doc.checkout()
+    const hash = doc.contentHash()
     assert.equal(doc.markSold(id, []), null)
     assert.equal(doc.checkout(), checkout)
     assert.equal(doc.contents().lines, checkout.lines)

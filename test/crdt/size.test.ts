@@ -18,7 +18,9 @@ function simulateEdits(
   orders: number,
 ): { doc: CartDocument; rebases: number; peakSizeBytes: number } {
   let doc = CartDocument.create({ clientId: 1, lineage: 'lineage-0000' })
-  let [rebases, peakSizeBytes, clientId] = [0, 0, 1]
+  let rebases = 0
+  let peakSizeBytes = 0
+  let clientId = 1
   for (let opening = 0; opening < openings; opening += 1) {
     doc = CartDocument.load(doc.encode(), { clientId: (clientId += 1) })
     const writer = writerId(user, `life ${opening}`, 0)
@@ -90,7 +92,8 @@ test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`,
 
 test('a large cart accepts edits indefinitely, and is not full once emptied', { tags: 'scale' }, () => {
   const writer = writerId(user, 'life', 0)
-  let [doc, edits] = [CartDocument.create({ clientId: 1, lineage: 'lineage-0000' }), 0]
+  let doc = CartDocument.create({ clientId: 1, lineage: 'lineage-0000' })
+  let edits = 0
   const change = (edit: CartEdit): void => {
     edits += 1
     doc.edit(edit, writer, requestKey(user, `${edits}`, edit))
@@ -114,7 +117,9 @@ test(
     const writer = writerId(user, 'home', 0)
     let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
     const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
-    let [earlier, rebases, peakSizeBytes]: [string[], number, number] = [[home.contentHash()], 0, 0]
+    let earlier: string[] = [home.contentHash()]
+    let rebases: number = 0
+    let peakSizeBytes: number = 0
     for (let count = 0; count < 1_200; count += 1) {
       const edit: CartEdit = {
         kind: 'set',

@@ -96,7 +96,8 @@ function row(
 }
 
 function mergeBothWays(one: Node, other: Node): void {
-  const [fromOne, fromOther] = [one.doc.encode(), other.doc.encode()]
+  const fromOne = one.doc.encode()
+  const fromOther = other.doc.encode()
   one.doc.merge(fromOther)
   other.doc.merge(fromOne)
   // Merge again: each node may have written operations that it took from the other's lineage.

@@ -221,7 +221,8 @@ const raised = new Map<Rule, Readings>()
  */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
   const series = parseSelectors(expr).map((selector) => {
-    const [first, last] = [findHighest(select(before, selector)), findHighest(select(now, selector))]
+    const first = findHighest(select(before, selector))
+    const last = findHighest(select(now, selector))
     const labels = Object.entries(selector.labels).map(([name, value]) => `${name}="${value}"`)
     const values = selector.name.endsWith('_total') ? `${first}+${last - first}x20` : `${last}+0x20`
     return { series: `${selector.name}{${labels.join()}}`, values }

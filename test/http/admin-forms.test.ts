@@ -5,7 +5,8 @@ import { eventTypes } from '../../node/api.ts'
 import { asAdmin, fetchFrom, startShop } from '../fixtures/shop.ts'
 import { AdminClient, readFormFields } from './admin-client.ts'
 
-const [longAgo, farAhead] = ['1970-01-01T00:00:00.000Z', '9999-01-01T00:00:00.000Z']
+const longAgo = '1970-01-01T00:00:00.000Z'
+const farAhead = '9999-01-01T00:00:00.000Z'
 
 async function store(path: string, json: object) {
   const { app } = await startShop()

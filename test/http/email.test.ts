@@ -8,7 +8,8 @@ import { parseUserId } from '../../node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
 import { Shopper, ada } from '../fixtures/shopper.ts'
 
-const [typed, stored] = ['max@möbel.example', 'max@xn--mbel-5qa.example']
+const typed = 'max@möbel.example'
+const stored = 'max@xn--mbel-5qa.example'
 
 test.each([
   'a=b@example.org',

@@ -89,10 +89,8 @@ export class SoftwarePasskey {
     client: AdminClient,
     { isVerified = true, origin = SoftwarePasskey.origin } = {},
   ): Promise<string> {
-    const [data, clientData] = [
-      this.#head(isVerified ? 0x05 : 0x01),
-      await this.#describeClient(client, 'get', origin),
-    ]
+    const data = this.#head(isVerified ? 0x05 : 0x01)
+    const clientData = await this.#describeClient(client, 'get', origin)
     const signature = encode(sign(null, Buffer.concat([data, sha256(clientData)]), this.#keys.privateKey))
     return this.#toJson({ clientDataJSON: encode(clientData), authenticatorData: encode(data), signature })
   }

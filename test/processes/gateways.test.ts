@@ -66,7 +66,8 @@ function writeGateway(fields: string): string {
 }
 
 test('a node takes payments at Mollie and PayPal, and survives a careless gateway', async () => {
-  const [mollie, paypal] = [await listen(new MollieServer()), await listen(new PayPalServer())]
+  const mollie = await listen(new MollieServer())
+  const paypal = await listen(new PayPalServer())
   const env = { ...mollie.writeEnvironment(temporaryDirectory()), SOUK_PAYPAL_API_URL: paypal.url }
   const { cluster, close } = await prepareCluster({ env })
   onTestFinished(({ task }) => close(task.result?.state === 'fail'))

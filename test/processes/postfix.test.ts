@@ -22,7 +22,8 @@ async function startPostfix(): Promise<number> {
   const ports = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-postfix-'))
   chmodSync(directory, 0o755)
-  const [config, queue] = [join(directory, 'config'), join(directory, 'queue')]
+  const config = join(directory, 'config')
+  const queue = join(directory, 'queue')
   for (const path of [config, queue]) mkdirSync(path)
   const { key, certificate } = makeCertificate(directory, 'mail.example.org')
   const settings = `compatibility_level = 3.6

@@ -36,7 +36,8 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
   writeFileSync(secret, `k1:${Buffer.alloc(32, 7).toString('base64')}\n`, { mode: 0o600 })
   writeFileSync(token, 'an-administrator-token', { mode: 0o600 })
   writeFileSync(level, 'info')
-  const [http, adminHttp] = [`127.0.0.1:${base.port + 1}`, `127.0.0.1:${base.port + 2}`]
+  const http = `127.0.0.1:${base.port + 1}`
+  const adminHttp = `127.0.0.1:${base.port + 2}`
   const addresses = `--http ${http} --admin-http ${adminHttp} --p2p 127.0.0.1:${base.port + 1001}`
   const secrets = `--secret-file ${secret} --admin-token-file ${token}`
   const files = `--data ${directory}/a ${secrets} --log-level-file ${level}`

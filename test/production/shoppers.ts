@@ -135,7 +135,8 @@ export async function placeOrder(base: string, signal = AbortSignal.timeout(pati
 export async function orderDuring(task: () => Promise<unknown>, base = shop): Promise<number> {
   const controller = new AbortController()
   const { signal } = controller
-  let [lastMs, gapMs] = [performance.now(), 0]
+  let lastMs = performance.now()
+  let gapMs = 0
   const order = async (): Promise<never> => {
     for (; ; await sleep(orderPauseMs, null, { signal })) {
       const email = await placeOrder(base, signal)

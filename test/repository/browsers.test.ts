@@ -75,7 +75,8 @@ test('every supported browser can parse the scripts', () => {
 test('the scripts use no API that a supported browser lacks', { tags: 'scale' }, () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-compat-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const [config, sample] = [join(directory, 'tsconfig.json'), join(directory, 'sample.js')]
+  const config = join(directory, 'tsconfig.json')
+  const sample = join(directory, 'sample.js')
   writeFileSync(config, JSON.stringify({ extends: join(root, 'http/tsconfig.browser.json'), include: ['*'] }))
   writeFileSync(
     sample,

@@ -14,12 +14,10 @@ import { linux, needs, program } from '../harness/requirements.ts'
 import { analyzeFile, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const [image, compose, manifests, unit] = [
-  'Dockerfile',
-  'compose.yaml',
-  'deploy/kubernetes/souk.yaml',
-  'deploy/systemd/souk.service',
-] as const
+const image = 'Dockerfile'
+const compose = 'compose.yaml'
+const manifests = 'deploy/kubernetes/souk.yaml'
+const unit = 'deploy/systemd/souk.service'
 const flags = new Set(Object.keys({ ...nodeFlags, ...clusterFlags }).map(environmentName))
 const pages = repositoryFiles().filter((path) => path.startsWith('docs/operating/'))
 const files = [image, compose, manifests, unit, ...pages.filter((page) => /^ *SOUK_/m.test(read(page)))]
@@ -134,7 +132,8 @@ test.for([
 ] as const)('with %o, the compile cache of a package is %s', ([env, expected]) => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-package-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const [souk, node] = [join(directory, 'bin/souk'), join(directory, 'runtime/bin/node')]
+  const souk = join(directory, 'bin/souk')
+  const node = join(directory, 'runtime/bin/node')
   for (const file of [souk, node]) mkdirSync(dirname(file), { recursive: true })
   writeFileSync(souk, read('scripts/package/souk'))
   writeFileSync(node, '#!/bin/sh\nprintf %s "${NODE_COMPILE_CACHE-none}"\n', { mode: 0o755 })

@@ -288,7 +288,8 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
   if (path.startsWith('examples/')) return 'an example must work outside the repository'
   if (entryPoints.test(target) && !/^cli\/(commands|host)\//.test(path))
     return 'only a CLI command may start a node'
-  const [from, to] = [findLayer(path), findLayer(target)]
+  const from = findLayer(path)
+  const to = findLayer(target)
   if (from === undefined) return null
   if (importsSharedTypes(path, { target, typeOnly })) return null
   if (to === undefined || layers.indexOf(to) < layers.indexOf(from))

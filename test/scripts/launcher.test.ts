@@ -344,7 +344,8 @@ test('lifts the per-IP shopper limit unless a trusted proxy is configured', () =
 
 test('passes the merchant’s secret files to the nodes, unless a variable sets the same secret', () => {
   expect(merchantArguments(directory, {})).toEqual([])
-  const [smtp, stripe] = [join(directory, 'smtp-url'), join(directory, 'stripe-key')]
+  const smtp = join(directory, 'smtp-url')
+  const stripe = join(directory, 'stripe-key')
   for (const path of [smtp, stripe]) writeFileSync(path, 'secret')
   claimDirectory(directory)
   deleteData(directory)

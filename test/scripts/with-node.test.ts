@@ -35,8 +35,11 @@ function writeProgram(path: string, body: string): void {
 /** Returns a checkout on a machine with these programs, given as their shell code. */
 function createMachine(programs: { readonly [name: string]: string }) {
   const fakes = fs.realpathSync(temporaryDirectory())
-  const [bin, checkout, log] = [join(fakes, 'bin'), join(fakes, 'a checkout'), join(fakes, 'calls')]
-  const [pins, home] = [join(checkout, 'scripts/node/pins.txt'), join(checkout, '.node')]
+  const bin = join(fakes, 'bin')
+  const checkout = join(fakes, 'a checkout')
+  const log = join(fakes, 'calls')
+  const pins = join(checkout, 'scripts/node/pins.txt')
+  const home = join(checkout, '.node')
   for (const path of ['node', 'with-node', 'souk', 'launch-cluster.sh', 'cluster/usage.txt'])
     fs.cpSync(join(root, 'scripts', path), join(checkout, 'scripts', path), { recursive: true })
   fs.mkdirSync(bin)

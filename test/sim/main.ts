@@ -71,7 +71,10 @@ async function main(): Promise<number> {
   const count = values.seed === undefined ? parseInteger('seeds', values.seeds, 1) : 1
   const jobs = parseInteger('jobs', values.jobs, 1)
   let finished = 0
-  const [faults, tally, totals, seen]: [Totals, Totals, Totals, Totals] = [{}, {}, {}, {}]
+  const faults: Totals = {}
+  const tally: Totals = {}
+  const totals: Totals = {}
+  const seen: Totals = {}
   let faultNames: readonly string[] = []
   const failed: number[] = []
   const sums = { virtualMs: 0, operations: 0, steps: 0, messages: 0, terms: 0, committed: 0 }

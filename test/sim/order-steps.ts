@@ -303,7 +303,8 @@ async function main(): Promise<void> {
   if (!/^\d+$/.test(values.at ?? '0')) throw new Error('--at must be an integer')
   const only = values.at === undefined ? null : Number(values.at)
   const startedMs = performance.now()
-  let [cases, rounds] = [0, 0]
+  let cases = 0
+  let rounds = 0
   const pairs = ways.flatMap((way) => victims.map((victim) => ({ way, victim })))
   for (const { way, victim } of pairs) {
     if (way !== (values.way ?? way) || victim !== (values.victim ?? victim)) continue

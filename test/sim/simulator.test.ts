@@ -8,10 +8,8 @@ import { runSimulator } from './run-simulator.ts'
 import { runSimulation } from './simulation.ts'
 
 test('one seed gives the same run every time', async () => {
-  const [one, other] = [
-    await runSimulation({ seed, trace: true }),
-    await runSimulation({ seed, trace: true }),
-  ]
+  const one = await runSimulation({ seed, trace: true })
+  const other = await runSimulation({ seed, trace: true })
   expect(one.events.length).toBeGreaterThan(50)
   expect(other.events).toEqual(one.events)
   expect(other.trace).toBe(one.trace)

@@ -9,7 +9,8 @@ import { expect, test } from 'vitest'
 import { countTraffic } from './traffic.ts'
 
 test('twice the nodes cause about as many messages per idle node and per visit', async () => {
-  const [small, large] = [await countTraffic(12), await countTraffic(25)]
+  const small = await countTraffic(12)
+  const large = await countTraffic(25)
   expect(large.idlePerNode.all / small.idlePerNode.all).toBeLessThan(1.15)
   expect(large.perVisit.all / small.perVisit.all).toBeLessThan(1.25)
 })

@@ -91,7 +91,8 @@ function createTlsServer(
     ...(hasOtherNames && { SNICallback: createContextChooser(shop, aliases) }),
     handshakeTimeout: shop.timeouts.headersMs,
   }
-  const [serve, redirect] = [createRequestListener(shop), createRedirector(shop, origin)]
+  const serve = createRequestListener(shop)
+  const redirect = createRedirector(shop, origin)
   const handle: RequestListener = (request, response) =>
     (aliases.includes(toName(request.headers.host ?? '')) ? redirect : serve)(request, response)
   return createHttpServer(shop, {

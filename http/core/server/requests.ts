@@ -31,7 +31,8 @@ export function serveCached(shop: AppContext, request: IncomingMessage, response
   const beganMs = performance.now()
   const route = shop.cache.serve(request, response)
   if (route === null) return false
-  const [status, durationMs] = [response.statusCode, performance.now() - beganMs]
+  const status = response.statusCode
+  const durationMs = performance.now() - beganMs
   route.recorder.observe(status, durationMs)
   if (shop.logger.level === 'debug') {
     const trace = parseTraceparent(request.headers['traceparent'])

@@ -17,8 +17,10 @@ import type { RateLimiter } from './rate-limits/rate-limiter.ts'
 export const cacheSizeBytesMax = 16 * 1024 * 1024
 /** Larger responses are not cached, because one would evict hundreds of others. */
 const entrySizeBytesMax = 1024 * 1024
-/** The memory that an entry takes besides its body, and that each of its reads adds. */
-const [entryOverheadBytes, readSizeBytes] = [3_000, 100]
+/** The memory that an entry takes besides its body. */
+const entryOverheadBytes = 3_000
+/** The memory that each of an entry's reads adds. */
+const readSizeBytes = 100
 /**
  * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The host counts
  * too: a read whose key is a substring of the URL keeps all of it in memory.

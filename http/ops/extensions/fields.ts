@@ -114,7 +114,8 @@ export function pickReadable(fields: Fields, value: object): Record<string, unkn
 }
 
 function imageInput(shop: AppContext, name: string, label: string, options: InputOptions, field: Field) {
-  const [kept, removal] = [`${name}.src`, `${name}.remove`]
+  const kept = `${name}.src`
+  const removal = `${name}.remove`
   const attributes = html`accept="${imageTypes.join()}"`
   return new Input<string | null>({
     format: (src) => ({ [kept]: src ?? '' }),

@@ -58,7 +58,8 @@ export function recordsPages(
 ): Page[] {
   const { fields, idField, typed, untyped, writeSchema } = list
   const { read, write, columns } = options
-  const [title, noun] = [toAdminText(options.menu.label), toAdminText(options.noun)]
+  const title = toAdminText(options.menu.label)
+  const noun = toAdminText(options.noun)
   const addPath = `${listPath}/new`
   const toHref = (id: string): string => `${listPath}/${encodeURIComponent(id)}/edit`
   const listView = (visit: AdminVisit): View => {

@@ -201,7 +201,8 @@ function readFilter(form: FormValues): FormValues {
  */
 function parseBulkForm(shop: AppContext, form: FormValues) {
   const { action, value, firstDay, lastDay, ending, scope, version, key } = check(formSchema, form, 'form')
-  const [handles, filter] = [selectedIds(form), readFilter(form)]
+  const handles = selectedIds(form)
+  const filter = readFilter(form)
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
   const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
   const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }

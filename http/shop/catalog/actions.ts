@@ -117,7 +117,8 @@ export function listShownProducts(node: SharedContext['node'], page: ProductPage
     if (!Object.hasOwn(page.matchingVariants, product.handle))
       return { product, variant: undefined, image: product.images[0]?.src ?? null }
     const ids = page.matchingVariants[product.handle]!
-    const [variant, matching] = [chooseVariant(node, ids), new Set(ids)]
+    const variant = chooseVariant(node, ids)
+    const matching = new Set(ids)
     const variants = product.variants.filter(({ id }) => matching.has(id))
     return {
       product: { ...product, variants },

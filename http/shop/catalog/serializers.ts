@@ -166,7 +166,8 @@ export const productEvents: EventFormat = {
       .describe('`now` is the current product, or null if it was deleted'),
   },
   serialize: ({ subject, product, soldOut, backordered }, currency) => {
-    const [gone, later] = [new Set(soldOut), new Set(backordered)]
+    const gone = new Set(soldOut)
+    const later = new Set(backordered)
     const stock: Availability = { isSoldOut: (id) => gone.has(id), isBackordered: (id) => later.has(id) }
     const json = product && addDerivedFields(expandProductJson(product), currency, stock)
     return { product: { handle: subject, now: JSON.parse(json ?? 'null') as unknown } }

@@ -97,7 +97,8 @@ function patch(old, fresh) {
  * @param {string} step
  */
 function show(fresh, sent, step) {
-  const [now, rendered] = [readValues(), readValues(fresh)]
+  const now = readValues()
+  const rendered = readValues(fresh)
   const parts = [
     '#shipping',
     '#payment',
@@ -170,7 +171,8 @@ async function update() {
   cancelUpdate()
   request = new AbortController()
   const { signal } = request
-  const [sent, step] = [readValues(), pendingStep]
+  const sent = readValues()
+  const step = pendingStep
   const body = new URLSearchParams(
     /** @type {Record<string, string>} */ ({
       ...sent,
@@ -190,10 +192,13 @@ async function update() {
     // The cart is empty, or was ordered.
     if (response.redirected) return location.assign(response.url)
     show(/** @type {HTMLFormElement} */ (page.querySelector('form.checkout')), sent, step)
-    ;[restored, requested, failure.textContent] = [{}, describeLive(readValues()), '']
+    requested = describeLive(readValues())
+    restored = {}
+    failure.textContent = ''
   } catch {
     if (signal.aborted) return
-    ;[requested, failure.textContent] = ['', failure.dataset.text]
+    requested = ''
+    failure.textContent = failure.dataset.text
   }
   pendingStep = 'update'
   form.classList.remove('updating')
@@ -242,7 +247,8 @@ function readRendered() {
  * for it.
  */
 function restoreDraft() {
-  const [rendered, typed] = [readRendered(), readValues()]
+  const rendered = readRendered()
+  const typed = readValues()
   const { discountCode, ...draft } = readDraft()
   for (const [name, value] of Object.entries(draft))
     if (form.elements[name] !== undefined && typed[name] === rendered[name])

@@ -56,7 +56,8 @@ function toPaths(brand: Brand): Map<string, unknown> {
  * change
  */
 function requireSameRestricted(before: Brand, after: Brand): void {
-  const [old, next] = [toPaths(before), toPaths(after)]
+  const old = toPaths(before)
+  const next = toPaths(after)
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )

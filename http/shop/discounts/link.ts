@@ -83,7 +83,8 @@ function codeView(
 export const discountLink = visitors.get('/discount/:code', { cost: costs.remote }, async (visit) => {
   const { shop, context } = visit
   const link = new URL(context.req.url)
-  const [code, target] = [pathCode(context), toTarget(link)]
+  const code = pathCode(context)
+  const target = toTarget(link)
   const checked = await bestEffort(checkCode(visit, code))
   const refusal = checked?.discountRefusal ?? null
   // A refused code leaves that of an earlier link in place.

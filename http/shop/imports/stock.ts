@@ -37,7 +37,8 @@ function listImported({ node }: AppContext, { change, stock = [] }: ImportedProd
   const patches = change.fields.variants ?? []
   const matches = matchVariants(patches, node.catalog.product(change.handle)?.variants ?? [])
   return patches.flatMap((patch, at) => {
-    const [imported, match] = [stock[at] ?? null, matches[at]]
+    const imported = stock[at] ?? null
+    const match = matches[at]
     if (imported === null) return []
     const name = describeVariant({ ...match, ...patch, sku: patch.sku ?? match?.sku ?? null })
     return [{ id: match?.id, name: name.slice(0, 180).toWellFormed(), imported }]
@@ -72,7 +73,8 @@ export async function previewBatch(
     outcomes: outcomes.map((outcome, at) => ({ ...outcome, stockUpdated: differences[at]?.length ?? 0 })),
     history: products.flatMap(({ change }, at) => {
       const { handle } = change
-      const [entry, stock = []] = [entries.get(handle), differences[at]]
+      const entry = entries.get(handle)
+      const stock = differences[at] ?? []
       if (entry === undefined && stock.length === 0) return []
       const fields = limitChanges([...(entry?.fields ?? []), ...stock])
       const given = change.op === 'delete' ? undefined : change.fields.title

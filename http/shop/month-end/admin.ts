@@ -154,7 +154,8 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
 }
 
 function downloadHtml(summary: MonthEnd): Html | '' {
-  const [{ month }, count] = [summary, countDocuments(summary)]
+  const { month } = summary
+  const count = countDocuments(summary)
   if (count === 0) return ''
   const dayCount = new Date(Date.parse(addMonths(month, 1)) - 1).getUTCDate()
   const days = Array.from(

@@ -55,7 +55,8 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
  * Returns the instants from the start of a month or day in the earliest time zone to its end in the latest.
  */
 function toRange(date: string): { from: string; to: string } {
-  const [earliest, latest] = ['+14:00', '-12:00']
+  const earliest = '+14:00'
+  const latest = '-12:00'
   return date.length === 7
     ? { from: toStartOfDay(`${date}-01`, earliest), to: toStartOfDay(`${addMonths(date, 1)}-01`, latest) }
     : { from: toStartOfDay(date, earliest), to: toStartOfDay(date, latest, 1) }
@@ -64,7 +65,8 @@ function toRange(date: string): { from: string; to: string } {
 /** Yields the first `limit` documents whose printed date is in a month or on a day. */
 async function* listDated({ node }: AppContext, date: string, limit: number): AsyncGenerator<Invoice> {
   const query = { ...toRange(date), oldest: true, limit: listLimitMax }
-  let [cursor, left]: [string | undefined, number] = [undefined, limit]
+  let cursor: string | undefined = undefined
+  let left: number = limit
   while (left > 0) {
     const page: InvoiceQuery = { ...query, cursor }
     const { items, next } = await retry(() => node.invoices.list(page))

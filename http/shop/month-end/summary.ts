@@ -33,11 +33,10 @@ export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: Mo
   const { timeZone } = shop.i18n
   const period = year ?? month ?? getCurrentMonth(shop)
   const [first, last] = toMonths(period)
-  const [from, to] = [
-    toStartOfDay(`${first}-01`, timeZone),
-    toStartOfDay(`${addMonths(last, 1)}-01`, timeZone),
-  ]
-  const [day, today] = [chosen ?? toLastDay(to, timeZone), getToday(shop)]
+  const from = toStartOfDay(`${first}-01`, timeZone)
+  const to = toStartOfDay(`${addMonths(last, 1)}-01`, timeZone)
+  const day = chosen ?? toLastDay(to, timeZone)
+  const today = getToday(shop)
   // Today's balances also count what a clock that ran ahead has dated.
   const [asOf, before] = day < today ? [day, toStartOfDay(day, timeZone, 1)] : [today, endOfTime]
   return { period, from, to, asOf, before }

@@ -79,8 +79,10 @@ function withUrl<Tracked extends Tracking>(tracked: Tracked) {
 /** Serializes an order for staff and integrations. */
 export function serializeOrder(order: OrderRecord, currency: Currency) {
   const quote = getQuote(order)
-  const [taxes, returned] = [allocateTaxes(quote).lines, countReturned(order)]
-  const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
+  const taxes = allocateTaxes(quote).lines
+  const returned = countReturned(order)
+  const shipped = countShipped(order)
+  const unshipped = countUnshipped(order)
   const lines = order.lines.map((line, index) => ({
     variant: line.variant,
     sku: line.sku,

@@ -39,7 +39,8 @@ export function listTotals(
     added.push({ label: i18n.t('sheet.reduction'), value: `−${money(quote.discount)}` })
   if (shippingMethod !== null) {
     // An edit may have charged another method besides the one that it credited.
-    const [{ name }, price] = [shippingMethod, sum(quote.shipping.map(({ amount }) => amount))]
+    const { name } = shippingMethod
+    const price = sum(quote.shipping.map(({ amount }) => amount))
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }

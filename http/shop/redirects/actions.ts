@@ -8,8 +8,10 @@ import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { findLocation } from './resolve.ts'
 import { isOldHomeUrl } from './standard-urls.ts'
 
-/** How many broken links are listed, and how many are examined for that. */
-const [listedMax, examinedMax] = [100, 1_000]
+/** How many broken links are listed. */
+const listedMax = 100
+/** How many are examined to fill that list. */
+const examinedMax = 1_000
 const exportPageSize = 500
 
 /**

@@ -58,7 +58,8 @@ export function parseRedirect(
   staff: Pick<Staff, 'role'>,
   given: RedirectFields,
 ): RedirectFields {
-  const [path, to] = [parseSourcePath(addFirstSlash(given.path.trim())), given.target.trim()]
+  const path = parseSourcePath(addFirstSlash(given.path.trim()))
+  const to = given.target.trim()
   const url = parseUrl('target', to)
   const isOwnHost = publicUrl !== null && url.host === new URL(publicUrl).host
   const target = to.startsWith('/') ? to : isOwnHost ? url.href.slice(url.origin.length) : url.href

@@ -102,7 +102,8 @@ export function countSampleItems(shop: AppContext, part: ContentPart): number {
 
 /** Returns whether the checkout offers a payment method with the sample's instructions. */
 export function offersSamplePayment(shop: AppContext): boolean {
-  const [isSample, { value }] = [createTest(shop, 'payments'), shop.node.payments.settings()]
+  const isSample = createTest(shop, 'payments')
+  const { value } = shop.node.payments.settings()
   return methods.some((name) => value[name].enabled && isSample(value[name].instructions))
 }
 

@@ -19,7 +19,8 @@ export const tokenScript = defineAsset('page-token.js', new URL('./browser/page-
 
 const tokenParameter = 'page-token'
 /** What a page loads without a script or a form, and so without the token. */
-const [filePath, fileType] = [/\.(css|woff2?|svg|png|jpg|webp)$/, /^(text\/css|font\/|image\/)/]
+const filePath = /\.(css|woff2?|svg|png|jpg|webp)$/
+const fileType = /^(text\/css|font\/|image\/)/
 
 function hasToken({ req }: Context, token: string): boolean {
   const given = req.header('souk-page-token') ?? req.query(tokenParameter) ?? ''

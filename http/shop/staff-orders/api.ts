@@ -237,7 +237,8 @@ export const staffOrderRoutes = [
     responses: { 204: 'Queued' },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context }) => {
-      const [id, key] = [pathOrder(context), idempotencyKey(context)]
+      const id = pathOrder(context)
+      const key = idempotencyKey(context)
       await shop.node.staffOrders.requestPayment(
         id,
         key === undefined ? key : computeCommandId('pay', [id, key]),

@@ -122,7 +122,8 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   if (remove !== undefined)
     return Object.fromEntries(Object.entries(typed).filter(([name]) => name !== `variant-${remove}`))
   if (add === undefined) return typed
-  const [variant, rows] = [parseVariantId(add), listRows(typed)]
+  const variant = parseVariantId(add)
+  const rows = listRows(typed)
   const known = rows.find((row) => typed[`variant-${row}`] === variant)
   if (known !== undefined)
     return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }

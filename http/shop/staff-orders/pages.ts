@@ -196,7 +196,8 @@ export const staffOrderPages = [
     ),
   ]),
   adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
-    const [id, { key }] = [pathOrder(context), await readForm(context)]
+    const id = pathOrder(context)
+    const { key } = await readForm(context)
     await shop.node.staffOrders.requestPayment(id, computeCommandId('pay', [id, key]))
     return seeOther(shop, `${orderHref(id)}?done=payment-requested`)
   }),

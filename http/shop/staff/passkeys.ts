@@ -68,7 +68,8 @@ function readChallenge({ staffTokens, node }: AppContext, clientData: string): n
  * localhost.
  */
 function listOrigins({ shop, context }: AppRequest): URL[] {
-  const [configured, requested] = [new URL(shop.adminUrl), new URL(context.req.url)]
+  const configured = new URL(shop.adminUrl)
+  const requested = new URL(context.req.url)
   const isDomain = isIP(configured.hostname.replaceAll(/[[\]]/g, '')) === 0
   const locals = [configured, requested].filter(({ hostname }) => hostname === 'localhost')
   return isDomain && configured.protocol === 'https:' ? [configured, ...locals] : locals

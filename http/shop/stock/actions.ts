@@ -119,7 +119,8 @@ async function listByProduct(
   const { search } = shop.node
   const [skipped = 0, start] = parseCursor(cursor, /^p\.(\d{1,4})\.([\w-]+)?$/)
   const items: StockItem[] = []
-  let [skip, after] = [Number(skipped), start]
+  let skip = Number(skipped)
+  let after = start
   for (let step = 0; step < stepsMax; step += 1) {
     await search.preparingLists(q)
     const readPage = (count: number) => search.products(toProductQuery({ q, limit: count, cursor: after }))
@@ -135,7 +136,8 @@ async function listByProduct(
       items.push(item)
     }
     if (page.next === null) return { items, next: null }
-    ;[skip, after] = [0, page.next]
+    skip = 0
+    after = page.next
     await setImmediate()
   }
   return { items, next: `p.0.${after}` }

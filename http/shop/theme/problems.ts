@@ -73,7 +73,8 @@ const imageWidthsMin = { banner: 1_280, 'image-with-text': 640 }
 
 function listImageProblems(section: Section): string[] {
   if (!isHero(section)) return []
-  const [width, min] = [parseImageUrl(section.image?.src ?? '')?.width, imageWidthsMin[section.type]]
+  const width = parseImageUrl(section.image?.src ?? '')?.width
+  const min = imageWidthsMin[section.type]
   if (width === undefined || width >= min) return []
   return [
     t(

@@ -148,7 +148,8 @@ const tolerances = {
  * Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference.
  */
 function exceeds(from: Load, to: Load, ratio: number, difference: number): boolean {
-  const [more, fewer] = [usersPerCapacity(from), usersPerCapacity(to)]
+  const more = usersPerCapacity(from)
+  const fewer = usersPerCapacity(to)
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 

@@ -69,7 +69,8 @@ function describeEnded(same: readonly [Alert, ...Alert[]], { open }: Notice): st
 }
 
 function describeSubject(notice: Notice): string {
-  const [open, ended] = [groupBySentence(notice.open), groupBySentence(notice.ended)]
+  const open = groupBySentence(notice.open)
+  const ended = groupBySentence(notice.ended)
   const more = (count: number): string => (count > 1 ? ` (and ${count - 1} more)` : '')
   const started = open.find((same) => same.some(({ isNew }) => isNew))
   if (started !== undefined) return `Alert: ${toHeadline(started[0])}${more(open.length)}`

@@ -68,7 +68,8 @@ export class BeaconExchange {
     if ((await fence.permit()) !== null) return
     const beacons = await store.readBeacons()
     const { timelines } = stores.shop
-    const [cluster, origin] = [stores.shop.clusterId(), timelines.origin()]
+    const cluster = stores.shop.clusterId()
+    const origin = timelines.origin()
     if (cluster === null || origin === null) return
     const related = beacons.filter((beacon) => beacon.origin === origin && beacon.cluster !== cluster)
     const live = related.filter(({ cluster: other, nonce }) => (this.#nonces.get(other) ?? nonce) !== nonce)

@@ -335,7 +335,8 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
 function checkAdminUrl({ adminUrl, publicUrl, alias }: ParsedFlags): void {
   if (adminUrl === null) return
   if (publicUrl === null) throw new UsageError('--admin-url: give --public-url too')
-  const [admin, shop] = [new URL(adminUrl), new URL(publicUrl)]
+  const admin = new URL(adminUrl)
+  const shop = new URL(publicUrl)
   if (admin.protocol !== shop.protocol) throw new UsageError('--admin-url: use the scheme of --public-url')
   const { data: name } = domainName.safeParse(admin.hostname)
   if (name === undefined) throw new UsageError('--admin-url: give a domain name, such as admin.shop.example')

@@ -91,7 +91,8 @@ function prove(secret: string, side: 'host' | 'member', binding: string): string
 }
 
 function isSameProof(given: string, expected: string): boolean {
-  const [one, other] = [Buffer.from(given), Buffer.from(expected)]
+  const one = Buffer.from(given)
+  const other = Buffer.from(expected)
   return one.length === other.length && timingSafeEqual(one, other)
 }
 

@@ -33,7 +33,8 @@ function decode(text: string): string | null {
 export function parseSmtpUrl(text: string, flag: string): SmtpServer {
   const invalid = (why: string): UsageError => new UsageError(`--${flag}: ${why}`)
   const url = URL.parse(text)
-  const [user, pass] = [decode(url?.username ?? ''), decode(url?.password ?? '')]
+  const user = decode(url?.username ?? '')
+  const pass = decode(url?.password ?? '')
   const isWellFormed =
     url !== null &&
     /^smtps?:$/.test(url.protocol) &&

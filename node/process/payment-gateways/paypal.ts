@@ -110,7 +110,9 @@ function parseCredentials({ secrets, error }: GatewayHost) {
   const lines = (secrets['paypal-credentials-file'] ?? '').split('\n').filter((line) => line.trim() !== '')
   const pattern = /^\s*(mode|client-id|secret|webhook-id)\s*=\s*([!-~]+)\s*$/
   const values = new Map(lines.map((line) => [pattern.exec(line)?.[1], pattern.exec(line)?.[2]]))
-  const [mode, id, secret] = [values.get('mode'), values.get('client-id'), values.get('secret')]
+  const mode = values.get('mode')
+  const id = values.get('client-id')
+  const secret = values.get('secret')
   if (values.has(undefined) || !id || !secret || (mode !== 'live' && mode !== 'sandbox'))
     throw error(
       'unauthorized',

@@ -81,7 +81,8 @@ export class RestoreWorkspace implements Disposable {
     this.#isTouched = true
     for (const entry of readdirSync(this.directory, { withFileTypes: true })) {
       if (entry.name === lockName) continue
-      const [from, to] = [join(this.directory, entry.name), join(target.directory, entry.name)]
+      const from = join(this.directory, entry.name)
+      const to = join(target.directory, entry.name)
       if (!entry.isDirectory()) {
         renameSync(from, to)
         continue

@@ -47,7 +47,8 @@ function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
 /** Returns the variant that an id or a SKU names, preferring the cart's lines to the catalog. */
 function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   const { variants, document } = scope
-  const [asId, sku] = [item as VariantId, item as Sku]
+  const asId = item as VariantId
+  const sku = item as Sku
   if (document.contents().lines.some(({ variant }) => variant === asId)) return asId
   const lines = findLines(scope, sku)
   // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the

@@ -36,7 +36,8 @@ function* metadataChanges(
   before: Metadata = {},
   after: Metadata = {},
 ): Generator<FieldChange> {
-  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))]
+  const old = new Map(Object.entries(before))
+  const now = new Map(Object.entries(after))
   for (const key of new Set([...old.keys(), ...now.keys()]))
     if (old.get(key) !== now.get(key))
       yield fieldChange(`${prefix}metadata[${key}]`, old.get(key) ?? null, now.get(key) ?? null)
@@ -107,7 +108,8 @@ export function* compareProducts(before: ProductFields, after: ProductFields): G
   for (const field of textFields)
     if (before[field] !== after[field]) yield fieldChange(field, before[field], after[field])
   for (const field of listFields) {
-    const [was, is] = [JSON.stringify(before[field]), JSON.stringify(after[field])]
+    const was = JSON.stringify(before[field])
+    const is = JSON.stringify(after[field])
     if (was !== is) yield fieldChange(field, was, is)
   }
   yield* metadataChanges('', before.metadata, after.metadata)

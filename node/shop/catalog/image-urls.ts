@@ -108,7 +108,8 @@ export function hashImageUrl(url: string): string {
  * Leaves a copied image only its new `src`. Returns the description unchanged if it would become too long.
  */
 function replaceInDescription(description: string, findCopy: (src: string) => string | undefined): string {
-  let [replaced, position] = ['', 0]
+  let replaced = ''
+  let position = 0
   for (const attributes of findImageTags(description)) {
     const copy = findCopy(getShownUrl(attributes))
     if (copy === undefined) continue
@@ -139,7 +140,8 @@ export function applyImageCopies(
 ): { readonly fields: ProductFields; readonly copies: readonly ImageCopy[] } {
   if (remembered.length + added.length === 0) return { fields: before, copies: [] }
   const known = new Map([...remembered, ...added])
-  const [findCopy, findRemembered] = [createLookup(known), createLookup(new Map(remembered))]
+  const findCopy = createLookup(known)
+  const findRemembered = createLookup(new Map(remembered))
   // A client that adds an image unless the product has its URL can't know that the product has its copy.
   const present = new Set<string | undefined>(before.images.map(({ src }) => src))
   const images = before.images.filter(({ src }) => !present.has(findRemembered(src)))

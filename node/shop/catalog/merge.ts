@@ -71,7 +71,8 @@ function checkFits(patch: VariantPatch, match: Variant | undefined, other: Varia
         name,
       }),
     )
-  const [wanted, existing] = [joinOptionNames(patch), joinOptionNames(other)]
+  const wanted = joinOptionNames(patch)
+  const existing = joinOptionNames(other)
   if (wanted === existing) return null
   return invalid(
     withValues(

@@ -93,7 +93,8 @@ export class ProductTable {
   ): void {
     this.writing.emit(product.handle)
     const { handle, category, vendor, status } = product
-    const [title, tags] = [titleKey(product.title), JSON.stringify(product.tags)]
+    const title = titleKey(product.title)
+    const tags = JSON.stringify(product.tags)
     const price = Math.min(...product.variants.map((variant) => variant.price.amount))
     // `sale_ends_at` is when a price next changes by itself, which the start of a sale does too.
     const [dueAt = null] = product.variants

@@ -204,7 +204,8 @@ export class CatalogReplicator {
 
   #isBehind(): boolean {
     const nowMs = this.#options.clock.monotonicMs()
-    const [own, highest] = [this.#state.version, this.highestKnownVersion()]
+    const own = this.#state.version
+    const highest = this.highestKnownVersion()
     if (own >= highest) this.#lag = null
     else if (this.#lag === null || own >= this.#lag.version) this.#lag = { version: highest, sinceMs: nowMs }
     return this.#lag !== null && nowMs - this.#lag.sinceMs > behindAfterMs

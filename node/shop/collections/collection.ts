@@ -110,7 +110,9 @@ export function createFilterTest(
     wanted.length === 0 ||
     lists.getOrInsertComputed(wanted, () => wanted.map(fold)).some((one) => names.has(one))
   const toSet = (...names: string[]) => new Set(names.map(fold))
-  const [categories, vendors, tags] = [toSet(product.category), toSet(product.vendor), toSet(...product.tags)]
+  const categories = toSet(product.category)
+  const vendors = toSet(product.vendor)
+  const tags = toSet(...product.tags)
   const amounts = [...new Set(product.variants.map(({ price }) => price.amount))]
   return (filter) =>
     allows(filter.categories, categories) &&

@@ -99,7 +99,8 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
   const ownUsers = new Set(findOwnUsers(orders, account))
   const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
   // Notes go to this id, and an order without payment or shipment may be deleted as spam.
-  const [id, last] = [(orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id, orders[0]]
+  const id = (orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id
+  const last = orders[0]
   if (id === undefined) return null
   const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
   const contacts = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one)).map((one) => one.contact)

@@ -81,7 +81,8 @@ export class DiscountTable {
 
   /** Updates what every node knows, after a code has changed. */
   #publish(code: string, index: LogIndex): void {
-    const [before, discount] = [this.listAutomatic(), this.get(code)]
+    const before = this.listAutomatic()
+    const discount = this.get(code)
     const after = before.filter((other) => other.code !== code)
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
     const json = JSON.stringify(after.toSorted((a, b) => (a.code < b.code ? -1 : 1)))

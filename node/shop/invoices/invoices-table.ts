@@ -182,7 +182,8 @@ export class InvoiceTable {
   }
 
   numberingState(): NumberingState {
-    const [invoices, creditNotes] = [this.#findNext('invoices').number, this.#findNext('creditNotes').number]
+    const invoices = this.#findNext('invoices').number
+    const creditNotes = this.#findNext('creditNotes').number
     return { ...this.numbering(), next: { invoices, creditNotes } }
   }
 

@@ -35,7 +35,8 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
  * precedence.
  */
 export function readLetterhead(settings: SettingsTable): Letterhead {
-  const [defaults, brand] = [readBrand(settings, 'brand-defaults'), readBrand(settings, 'brand')]
+  const defaults = readBrand(settings, 'brand-defaults')
+  const brand = readBrand(settings, 'brand')
   const texts = Object.entries({ ...defaults.texts, ...brand.texts })
   const logo = brand.logo ?? defaults.logo
   return {

@@ -33,7 +33,8 @@ const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, t
 /** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month or a year. */
 function findPeriods(reader: Reader, monthOrYear: string): string {
   const [first, last] = toMonths(monthOrYear)
-  const [{ from }, { to }] = [getWidestRange(first), getWidestRange(last)]
+  const { from } = getWidestRange(first)
+  const { to } = getWidestRange(last)
   const sql = 'SELECT DISTINCT period, time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
   const own = reader
     .all<{ period: string; zone: string }>(sql, from, to)

@@ -181,7 +181,8 @@ export class MailService {
 
   #retryIfReconfigured(): void {
     const { log, rpc, settings } = this.#context
-    const [smtp, primary] = [this.#context.smtp(), log.primary()]
+    const smtp = this.#context.smtp()
+    const primary = log.primary()
     const { revision } = settings.read(mailSetting)
     if (primary === null || (this.#configuration?.smtp === smtp && this.#configuration.revision === revision))
       return

@@ -81,7 +81,8 @@ export class GatewayClient {
   /** A node learns the shop's currency only when it joins, and SIGHUP replaces the secrets. */
   get #current(): Instance {
     const { clock, clusterTime } = this.#context
-    const [known, currency] = [this.#instance?.gateway, this.#currency()]
+    const known = this.#instance?.gateway
+    const currency = this.#currency()
     if (known?.secrets === this.#port.secrets() && known.currency.code === currency.code)
       return this.#instance!
     const gateway = new GuardedGateway(this.#port, { clock, currency, nowMs: () => clusterTime.calendarMs() })

@@ -67,7 +67,8 @@ export function applyDisputes(
   { order: id, disputes }: { order: OrderId; disputes: Dispute[] },
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
-  const [before, known] = [tables.orders.get(id), tables.payments.get(id)]
+  const before = tables.orders.get(id)
+  const known = tables.payments.get(id)
   const record = mergeDisputes(known, disputes)
   if (before === null || record === null) return succeeded(false)
   const isDisputed = (order: OrderId): boolean =>

@@ -144,7 +144,8 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
  */
 export function valueKept(totals: Totals, remainder: Remainder, returned: readonly number[]): number[] {
   return totals.lines.map(({ amount, discount, quantity }, line) => {
-    const [units, value] = [remainder.quantities[line]!, remainder.values[line]!]
+    const units = remainder.quantities[line]!
+    const value = remainder.values[line]!
     const kept = units - (returned[line] ?? 0)
     const price = (count: number): number => scale(amount - discount, count, quantity)
     const reduction = price(units) - value

@@ -64,7 +64,8 @@ function parseLine(line: string): TaxRate | [] {
  */
 export function findPostalRates(table: string, start: string, limit = 100): TaxRate[] {
   const endOfLine = (at: number): number => (table.indexOf('\n', at) + 1 || table.length + 1) - 1
-  let [low, high] = [0, table.length]
+  let low = 0
+  let high = table.length
   while (low < high) {
     const middle = (low + high) >>> 1
     const line = middle === 0 ? 0 : table.lastIndexOf('\n', middle - 1) + 1

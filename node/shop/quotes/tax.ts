@@ -38,7 +38,8 @@ export function listCountryRates(
  */
 function matchRates(rules: TaxRules, country: string | undefined, destination: Destination) {
   const { settings, postalRates } = rules
-  const [prefixes, city] = [listPostalPrefixes(destination), foldCity(destination.city)]
+  const prefixes = listPostalPrefixes(destination)
+  const city = foldCity(destination.city)
   const imported =
     postalRates === '' ? [] : prefixes.flatMap((one) => findPostalRates(postalRates, `${country}${one}\t`))
   const rank = (rate: TaxRate): number => {

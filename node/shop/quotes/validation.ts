@@ -82,7 +82,8 @@ function listAreas(rate: ShippingRate): string[] {
 }
 
 function* checkShippingRate(rate: ShippingRate, earlier: readonly ShippingRate[]): Generator<FieldError> {
-  const [weights, subtotals] = [toWeights(rate), toSubtotals(rate)]
+  const weights = toWeights(rate)
+  const subtotals = toSubtotals(rate)
   for (const [index, country] of rate.countries.entries())
     if (country !== otherCountries) yield* checkCountry(`countries.${index}`, country)
   yield* checkPlaces(rate, 'only')

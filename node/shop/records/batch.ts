@@ -75,7 +75,8 @@ export class Batch {
     const id = getId(kind, value)
     const { previousId = id, revision = null, isNew = false, position } = options
     const replica = this.#context.getReplica(kind)
-    const [current, previous] = [replica.read(id), replica.read(previousId)]
+    const current = replica.read(id)
+    const previous = replica.read(previousId)
     const isRenamed = previousId !== id && previous.revision > 0
     const isInEffect = !isRenamed && isEqual(current.value, value)
     if (!isInEffect && current.revision > 0 && (isNew || previousId !== id))
@@ -89,7 +90,8 @@ export class Batch {
 
   /** Stores a value that does not hold its id, such as a setting. `revision` is as in `PutOptions`. */
   set<Value>(codec: Codec<Value>, id: string, given: Value, revision: number | null = null): void {
-    const [after, current] = [validate(codec, given), this.#context.getReplica(codec).read(id)]
+    const after = validate(codec, given)
+    const current = this.#context.getReplica(codec).read(id)
     if (revision !== null && revision !== current.revision && !isEqual(current.value, after))
       throw stale(current.revision)
     this.#add({ codec, id, before: current.value, after })

@@ -31,7 +31,8 @@ export function findProductHandle(table: RecordsTable, id: string): Stored<strin
  * names instead takes the place of a deleted one with that handle.
  */
 export function keepProductId(table: RecordsTable, from: string, to: string, index: LogIndex): void {
-  const [own, other] = [toProductId(table, from), toProductId(table, to)]
+  const own = toProductId(table, from)
+  const other = toProductId(table, to)
   const isReplacement = table.isNamed(other) && !table.isNamed(own)
   // Unchanged ids are written too, so that a concurrent write that names the old handle runs again.
   const pairs = [

@@ -102,7 +102,8 @@ export class RecordService {
    * at the start, so a write that names it fails if anything has changed since.
    */
   async readAll<Value>(kind: RecordKind<Value>): Promise<Stored<Value[]>> {
-    const [revision, summaries] = [this.revision(kind), this.list(kind)]
+    const revision = this.revision(kind)
+    const summaries = this.list(kind)
     const slice = new TimeSlice(this.#core.clock, recordsPerTick)
     const value: Value[] = []
     for (const summary of summaries) {

@@ -15,8 +15,10 @@ const localWaitMs = 2_000
 /** The rows that a search examines in one turn of the event loop. */
 const sliceLength = 1_000
 
-/** The most parameters of a URL, and the most combinations of them, for which redirects are looked up. */
-const [parametersMax, lookupsMax] = [32, 256]
+/** The most parameters of a URL for which redirects are looked up. */
+const parametersMax = 32
+/** The most combinations of those parameters that are looked up. */
+const lookupsMax = 256
 
 /** Replicates the redirects to non-voters. A changed handle changes up to two rows. */
 export const redirectChanges = tableChanges({

@@ -84,7 +84,8 @@ export class ImageCopier {
 
   #isImportRunning(): boolean {
     const { clusterTime, shop } = this.#context
-    const [oldest, nowMs] = [shop.copyRequests.oldest(), clusterTime.nowMs()]
+    const oldest = shop.copyRequests.oldest()
+    const nowMs = clusterTime.nowMs()
     if (oldest === null || nowMs - oldest.atMs > importWait.waitMsMax) return false
     return nowMs - shop.copyRequests.newestAtMs() < importWait.quietMs
   }

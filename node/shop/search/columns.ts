@@ -219,7 +219,8 @@ export class ProductColumns implements Cacheable {
       return true
     }
     if (this.generation === this.#products.generation) return this.soldOut.step(this.variants)
-    const [dirtyIds, changed]: [number[], Row[]] = [[], []]
+    const dirtyIds: number[] = []
+    const changed: Row[] = []
     const hasMore = readStep(() => {
       const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
       for (const id of ids) this.#dirtyIds?.delete(id)

@@ -207,7 +207,8 @@ function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQu
   for (let index = 0; index < ids.length; index += 1) {
     const id = ids[index]!
     if (prices.getLength(id) === 1) continue
-    const [start, firstPrice] = [records.starts[id]!, prices.starts[id]!]
+    const start = records.starts[id]!
+    const firstPrice = prices.starts[id]!
     let isFirst = true
     for (let position = filter.test(id, misses) - 1; position >= 0; position -= 1) {
       if (misses[position]! > variantBits.price) continue
@@ -226,8 +227,12 @@ function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQu
  */
 function countBands({ starts, ends, values }: Prices, { misses, ids }: Found, bandStarts: Float64Array) {
   const counts = new Int32Array(1 << bandsMax)
-  const [second, third, fourth, fifth] = [bandStarts[1]!, bandStarts[2]!, bandStarts[3]!, bandStarts[4]!]
-  let [min, max] = [Infinity, 0]
+  const second = bandStarts[1]!
+  const third = bandStarts[2]!
+  const fourth = bandStarts[3]!
+  const fifth = bandStarts[4]!
+  let min = Infinity
+  let max = 0
   const others = ~filterBits.price
   for (let index = 0; index < ids.length; index += 1) {
     const id = ids[index]!

@@ -8,7 +8,8 @@ import type { Thesaurus } from './thesaurus.ts'
 import { splitWord, type QueryWord } from './word-matching.ts'
 
 /** Further characters and tokens of a query are ignored, to bound its cost. */
-const [queryLengthMax, tokensMax] = [255, 12]
+const queryLengthMax = 255
+const tokensMax = 12
 /** The most words that synonyms add to a query. */
 const synonymWordsMax = 24
 /**
@@ -71,7 +72,8 @@ function isInSize(tokens: readonly Token[], at: number): boolean {
 }
 
 function isPrefix(tokens: readonly Token[], at: number, isLongest: boolean): boolean {
-  const [before, { kind, text, whole }] = [tokens[at - 1], tokens[at]!]
+  const before = tokens[at - 1]
+  const { kind, text, whole } = tokens[at]!
   const isLast = at === tokens.length - 1
   if (kind === 'character') return true
   if (kind === 'number') return isLast && /^\d{3,}$/.test(whole)

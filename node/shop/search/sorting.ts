@@ -71,7 +71,8 @@ export class SortedIndex<K extends string | number = string | number> {
     const { getKey, compareKeys, getHandle } = this.#options
     const compare = (a: number, b: number): number =>
       compareKeys(getKey(a), getKey(b)) || (isInHandleOrder ? 0 : compareTexts(getHandle(a), getHandle(b)))
-    let [from, to] = [ids.slice(), new Int32Array(ids.length)]
+    let from = ids.slice()
+    let to = new Int32Array(ids.length)
     let moves = 0
     for (let width = 1; width < ids.length; width *= 2) {
       for (let start = 0; start < ids.length; start += 2 * width) {
@@ -143,7 +144,8 @@ export class SortedIndex<K extends string | number = string | number> {
 
   /** Binary search for the first index, starting at `from`, whose product is not before `position`. */
   #lowerBound(position: CursorPosition, ids: Int32Array, from = 0): number {
-    let [low, high] = [from, ids.length]
+    let low = from
+    let high = ids.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#compareToPosition(ids[middle] ?? 0, position) < 0) low = middle + 1

@@ -11,8 +11,10 @@ import { findCorrection, splitWord, type WordMatch } from './word-matching.ts'
 
 /** Maximum words per query whose spelling is corrected. Each takes a scan of the term dictionary. */
 const correctedWordsMax = 3
-/** The minimum length of a text that matches as whole parts of a code, and as any substring. */
-const [partsLengthMin, substringLengthMin] = [2, 3]
+/** The minimum length of a text that matches as whole parts of a code. */
+const partsLengthMin = 2
+/** The minimum length of a text that matches as any substring of a code. */
+const substringLengthMin = 3
 /**
  * A substring with a digit and this length is unlikely to be in a code by chance, so it matches even if words
  * do.

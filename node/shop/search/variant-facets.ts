@@ -8,8 +8,10 @@ import { TopK, compareTexts } from './sorting.ts'
 import { sortOptionValues } from './value-order.ts'
 import { VariantFilter, narrowsVariants, variantBits } from './variant-filter.ts'
 
-/** The most options that are listed, and values of each, besides the selected ones. */
-const [optionsMax, valuesMax] = [12, 50]
+/** The most options that are listed, besides the selected ones. */
+const optionsMax = 12
+/** The most values that are listed for an option, besides the selected ones. */
+const valuesMax = 50
 /** Shopify's name for the option of a product that has none. Its values describe nothing in common. */
 const placeholderOption = 'Title'
 

@@ -96,7 +96,8 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
   // The root of "schijf" and "schijven" is also in "schijnwerper".
   const hasWholeForm = (word: string): boolean =>
     word.includes(ownStem) || forms.some((form) => word.includes(form))
-  const [heads, modifiers]: [number[], number[]] = [[], []]
+  const heads: number[] = []
+  const modifiers: number[] = []
   for (const id of dictionary.findCandidates(root)) {
     const word = dictionary.folded[id]!.includes(root) ? dictionary.folded[id]! : dictionary.expanded[id]!
     const at = word.lastIndexOf(root)
@@ -196,7 +197,8 @@ export function splitWord(dictionary: TermDictionary, text: string): [string, st
   const splits: [string, string][] = []
   if (!alphabetic.test(text)) return splits
   for (let at = partLengthMin; at <= text.length - partLengthMin && splits.length < splitsMax; at += 1) {
-    const [first, second] = [text.slice(0, at), text.slice(at)]
+    const first = text.slice(0, at)
+    const second = text.slice(at)
     if (isKnown(dictionary, first) && isKnown(dictionary, second)) splits.push([first, second])
   }
   return splits
@@ -210,7 +212,8 @@ export function findCorrection(dictionary: TermDictionary, text: string): string
   const typed = fold(text)
   const edits = editDistanceMax(typed.length)
   if (!alphabetic.test(typed)) return null
-  const [letters, firstLetters] = [toLetterMask(typed), toLetterMask(typed.slice(0, startLength - edits))]
+  const letters = toLetterMask(typed)
+  const firstLetters = toLetterMask(typed.slice(0, startLength - edits))
   const { terms, folded, labelCounts, letterMasks, startMasks } = dictionary
   let best: { word: string; cost: number; count: number } | null = null
   // Each typed letter that a word lacks costs at least one edit. In a short word, the first letters rule out

@@ -69,7 +69,8 @@ function applyDraft(
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
   for (const [variant, units] of plan.units) if (units !== 0) stock.add(variant, -units, index)
-  const [held, code] = [order.quote?.discountCode, plan.items.quote.discountCode]
+  const held = order.quote?.discountCode
+  const code = plan.items.quote.discountCode
   if (held?.id === code?.id) return
   if (held) discounts.release(held, order.id)
   if (code === null) return
@@ -222,7 +223,9 @@ function applyEdit(
   plan: DraftPlan,
   position: EntryPosition,
 ): Outcome {
-  const [before, lineMetadata, { credit }] = [subject.base!, toLineMetadata(subject, plan), plan]
+  const before = subject.base!
+  const lineMetadata = toLineMetadata(subject, plan)
+  const { credit } = plan
   const isRestated = hasOtherItems(before, plan.items)
   if (
     !isRestated &&

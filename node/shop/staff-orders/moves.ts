@@ -69,7 +69,8 @@ function findOrigins({ lines }: Draft, order: OrderRecord, kept: readonly number
 
 /** Returns a function that hands out the units that go of a line, with their discount and their reduction. */
 function createTaker(order: OrderRecord, going: readonly number[], isExchange: boolean) {
-  const [quote, remainder] = [getQuote(order), getRemainder(order)]
+  const quote = getQuote(order)
+  const remainder = getRemainder(order)
   const taken = going.map(() => 0)
   // After a credit that named nothing, less may be left of the order than the returned units are worth.
   const { total, unassigned = [] } = computeCredit(quote, remainder, {
@@ -91,7 +92,8 @@ function createTaker(order: OrderRecord, going: readonly number[], isExchange: b
     const units = Math.max(0, Math.min(unitsMax, going[line]! - taken[line]!))
     taken[line]! += units
     const after = measure(line)
-    const [listed, value] = [before.listed - after.listed, before.value - after.value]
+    const listed = before.listed - after.listed
+    const value = before.value - after.value
     const missing = sumMissing(handedOut + value) - sumMissing(handedOut)
     handedOut += value
     const discount = units * order.lines[line]!.unitPrice - listed
@@ -105,7 +107,8 @@ function isEven(
   variant: Draft['lines'][number]['variant'],
   line: OrderRecord['lines'][number],
 ) {
-  const [wanted, old] = [variants.get(variant), variants.get(line.variant)]
+  const wanted = variants.get(variant)
+  const old = variants.get(line.variant)
   // The product of a deleted variant is unknown, so its price alone decides.
   if (wanted === null || old === null) return wanted?.price === line.unitPrice
   if (old.handle !== wanted.handle) return false
@@ -171,7 +174,8 @@ export function planMoves(
     const going = sumByLine(order, named).map((units, line) => Math.min(units, kept[line]!))
     return { moves: matchReplacements(tables, order, draft, { moves: added, going }), going }
   }
-  const [shipped, going] = [countReturnable(order), [...kept]]
+  const shipped = countReturnable(order)
+  const going = [...kept]
   const moves = findOrigins(draft, order, kept).map((origin, index): Move => {
     const old = order.lines[origin]
     if (old === undefined) return { ...added[index]!, origin: -1 }

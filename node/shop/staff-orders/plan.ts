@@ -94,7 +94,8 @@ function checkOrigins(
 function checkLines(tables: OrderRows, { lines, moves }: PricedDraft, units: DraftPlan['units']) {
   if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
   for (const [index, { variant, title }] of lines.entries()) {
-    const [path, needed] = [`lines.${index}`, units.get(variant)!]
+    const path = `lines.${index}`
+    const needed = units.get(variant)!
     if ((needed > 0 || moves[index]!.origin < 0) && tables.variants.get(variant) === null)
       return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
     const level = tables.stock.get(variant)

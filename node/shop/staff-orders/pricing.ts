@@ -54,7 +54,8 @@ export const getEdited = ({ draft, base }: Subject): OrderRecord | null =>
  * goes on so.
  */
 function keepsShipping({ pricing }: OrderRows, subject: Subject): boolean {
-  const [order, { lines, shippingMethod, shippingPrice }] = [getEdited(subject), subject.draft]
+  const order = getEdited(subject)
+  const { lines, shippingMethod, shippingPrice } = subject.draft
   if (order === null || !hasParcel(order)) return false
   const name = order.quote?.shippingMethod?.name
   const needsParcel = lines.some(({ variant }) => {
@@ -162,7 +163,8 @@ function divideDiscount(
  * would take a part of its discount with them when they go.
  */
 function canJoin({ values, quantities }: Remainder, { origin, coming }: Move, value: number): boolean {
-  const [kept, units] = [values[origin]!, quantities[origin]!]
+  const kept = values[origin]!
+  const units = quantities[origin]!
   return Math.abs(kept - scale(kept + value, units, units + coming)) <= Math.min(units, coming)
 }
 
@@ -202,7 +204,8 @@ function describeLines(
   })
   return planFulfillment(tables, added).lines.map(
     ({ backordered: late = 0, requiresShipping, ...line }, index) => {
-      const [{ quantity }, { origin }] = [subject.draft.lines[index]!, moves[index]!]
+      const { quantity } = subject.draft.lines[index]!
+      const { origin } = moves[index]!
       const old = edited?.lines[origin]
       const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - quantity))
       const backordered = Math.min(quantity, late + waiting) || undefined
@@ -251,12 +254,14 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
 
 /** Returns a draft's order with all that comes added to it, and nothing taken off yet. */
 function chargeDraft(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
-  const [edited, { draft }] = [getEdited(subject), subject]
+  const edited = getEdited(subject)
+  const { draft } = subject
   const { quote: rated, isMoved, ...planned } = planAndQuote(tables, subject, code)
   const { moves } = planned
   const start = getStart(subject, rated)
   const convert = (amount: number, rate: string): number => {
-    const [net, gross] = [wholePercent, wholePercent + parsePercent(rate)]
+    const net = wholePercent
+    const gross = wholePercent + parsePercent(rate)
     if (start.pricesIncludeTax === rated.pricesIncludeTax) return amount
     return start.pricesIncludeTax ? scale(amount, gross, net) : scale(amount, net, gross)
   }
@@ -319,7 +324,8 @@ export function priceDraft(
   code: AppliedDiscount | undefined,
 ): PricedDraft {
   const { quote, endedShares, ...charged } = chargeDraft(tables, subject, code)
-  const [edited, { lines, targets, going }] = [getEdited(subject), charged]
+  const edited = getEdited(subject)
+  const { lines, targets, going } = charged
   const netted = { ...charged, targets: [...lines.keys()], keepsLines: false, credit: undefined }
   if (edited === null) return { ...netted, items: toItems(quote, lines) }
   const kept = computeRemainder(quote, listCredits(edited))
@@ -336,7 +342,8 @@ export function priceDraft(
   }
   const { values } = computeRemainder(quote, [credit])
   const priced = lines.map(({ quantity, unitPrice }, index) => {
-    const [target, amount] = [targets[index]!, quantity * unitPrice]
+    const target = targets[index]!
+    const amount = quantity * unitPrice
     const { rate, reduction: carried = 0, quantity: units } = quote.lines[target]!
     const discount = amount - values[target]!
     const reduction = Math.min(discount, scale(carried, quantity, units))

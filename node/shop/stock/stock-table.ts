@@ -133,7 +133,8 @@ export class StockTable {
   #followCatalog(before: Product | null, after: Product | null): void {
     if (this.#isUsed.get() === 0 && this.#availability.newestIndex() === 0) return
     const listIds = (product: Product | null) => new Set(product?.variants.map(({ id }) => id))
-    const [earlier, later] = [listIds(before), listIds(after)]
+    const earlier = listIds(before)
+    const later = listIds(after)
     for (const id of earlier.difference(later)) {
       // The variant may have moved to another product.
       if (this.#variants.findOwner(id) !== null) continue

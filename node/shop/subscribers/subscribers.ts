@@ -95,7 +95,8 @@ export class SubscriberService {
     const id = subscriberIdSchema.safeParse(token.split('.')[0]).data
     const found = id === undefined ? null : await log.query(getQuery, { id })
     if (found === null || found[`${kind}Secret`] === null) return null
-    const [given, own] = [Buffer.from(token), Buffer.from(toLinkToken(found, kind))]
+    const given = Buffer.from(token)
+    const own = Buffer.from(toLinkToken(found, kind))
     if (given.length !== own.length || !timingSafeEqual(given, own)) return null
     const isCurrent = found.status === 'subscribed' || isOpen(found.request, clusterTime.calendarMs())
     return kind === 'unsubscribe' || isCurrent ? found : null

@@ -55,7 +55,9 @@ export function toPositions({ items }: { readonly items: readonly string[] }): n
  * products, its precision is relative to their number, so that a perfect engine reaches 1.
  */
 export async function measureQuality(engine: Engine, shops: readonly JudgedShop[]) {
-  let [count, precisions, reciprocalRanks] = [0, 0, 0]
+  let count = 0
+  let precisions = 0
+  let reciprocalRanks = 0
   for (const shop of shops) {
     const search = await engine(shop)
     for (const { q, relevant } of shop.queries) {

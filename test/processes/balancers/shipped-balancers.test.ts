@@ -20,7 +20,8 @@ for (const shipped of shippedBalancers) {
     `${shipped.name} soon stops giving requests to a paused node`,
     needs(...shipped.requirements),
     async () => {
-      const [nodes, ports] = [new ScriptedNodes(), await claimBasePort()]
+      const nodes = new ScriptedNodes()
+      const ports = await claimBasePort()
       const places = { port: ports.port + 1, plainPort: ports.port + 2 }
       const balancer = await shipped.start({ nodes: await nodes.open(), ...places })
       const client = new WebClient(balancer.address)
@@ -34,7 +35,8 @@ for (const shipped of shippedBalancers) {
       await vi.waitFor(
         async () => {
           for (let count = 0; count < 12; count += 1) {
-            const [stuckCount, receivedCount] = [nodes.stuckCount, nodes.received.length]
+            const stuckCount = nodes.stuckCount
+            const receivedCount = nodes.received.length
             client.request('/').catch(() => undefined)
             await vi.waitUntil(
               () => nodes.stuckCount > stuckCount || nodes.received.length > receivedCount,

@@ -131,7 +131,8 @@ test('configure keeps a single host private, reachable and able to start', requi
   )
   await expect(a.configure({ SOUK_HTTP: '' })).rejects.toThrow('public and unencrypted')
 
-  const [secretFile, key] = [joinPath(directory, 'secret'), `k2:${'A'.repeat(44)}\n`]
+  const secretFile = joinPath(directory, 'secret')
+  const key = `k2:${'A'.repeat(44)}\n`
   const setSecret = (text: string) => {
     writeFileSync(secretFile, text)
     return a.configure({ SOUK_SECRET_FILE: secretFile })
@@ -289,7 +290,8 @@ test('configure rotates secrets, and brings a host in line that it had to skip',
 
 test('configure and join on a copy leave the bucket alone', requirements, async () => {
   const { a, b, c, directory } = await createHosts()
-  const [restore, credentials] = [joinPath(directory, 'shop.backup'), joinPath(directory, 's3')]
+  const restore = joinPath(directory, 'shop.backup')
+  const credentials = joinPath(directory, 's3')
   await a.init()
   await a.souk('backup', restore)
   await a.machine.control('stop')

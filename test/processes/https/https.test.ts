@@ -180,7 +180,8 @@ test(
   async () => {
     const site = await createAcmeSite('shop.test')
     const [host] = site.hosts
-    const [alias, admin] = ['www.shop.test', 'admin.shop.test']
+    const alias = 'www.shop.test'
+    const admin = 'admin.shop.test'
     site.env['TEST_ADDRESSES'] = host.address
     for (const name of [site.name, alias, admin]) site.pebble.setAddresses(name, [host.address])
     host.start('--expect=1', `--alias=${alias}`, `--admin-url=https://${admin}:${site.port}`)

@@ -83,7 +83,8 @@ export async function createSite(domain: string, count: number) {
   const { port, release } = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-https-'))
   const addresses = Array.from({ length: count }, (_, index) => `127.0.0.${index + 1}`)
-  const [url, secret] = [`https://${domain}:${port}`, createSecret('k1')]
+  const url = `https://${domain}:${port}`
+  const secret = createSecret('k1')
   writeFileSync(join(directory, 'token'), randomBytes(16).toString('hex'))
   const env: NodeJS.ProcessEnv = {
     ...process.env,

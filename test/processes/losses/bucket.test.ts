@@ -174,7 +174,8 @@ for (const kind of s3Kinds)
       const env = toEnvironment('copied')
       await withCluster({ nodes: 1, env }, async (cluster) => {
         const api = new ApiClient(cluster, ['n1'])
-        const [data, file] = [join(cluster.directory, 'n1'), join(temporaryDirectory(), 'shop.backup')]
+        const data = join(cluster.directory, 'n1')
+        const file = join(temporaryDirectory(), 'shop.backup')
         await api.putProduct('n1', 'lamp', 1_000)
         await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
         const download = await fetch(cluster.url('n1', '/api/admin/backup'), {

@@ -261,7 +261,8 @@ function* checkExchanges({ orders }: Books, { id, exchangeFor, history }: Booked
   const first = find(exchangeFor)
   const returns = first?.history.filter(({ exchange, credit }) => exchange?.order === id && credit) ?? []
   if (returns.length !== 1) yield `the exchange ${id} has ${returns.length} returns`
-  const [received, given] = [listTransfers(find(id)!, exchangeFor), first ? listTransfers(first, id) : []]
+  const received = listTransfers(find(id)!, exchangeFor)
+  const given = first ? listTransfers(first, id) : []
   if (received.join() !== given.map((amount) => -amount).join())
     yield `the exchange ${id} has the transfers ${received.join()}, and its first order ${given.join()}`
 }

@@ -20,7 +20,8 @@ import { SimBucket } from '../machines/bucket.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { InvariantChecker } from './checkers.ts'
 
-const [pauseMinMs, pauseMaxMs] = [5_000, 15_000]
+const pauseMinMs = 5_000
+const pauseMaxMs = 15_000
 /** Enough for a request that hangs, and for the longest wait before a full backup is retried. */
 const catchUpLimitMs = 120_000
 

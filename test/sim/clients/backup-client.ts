@@ -13,7 +13,8 @@ import { wasPlaced, type PlacedOrder } from './order-book.ts'
 import type { SimShopper } from './shopper.ts'
 
 /** The pause between backups. A restore costs as much real time as one or two virtual seconds. */
-const [pauseMinMs, pauseMaxMs] = [8_000, 20_000]
+const pauseMinMs = 8_000
+const pauseMaxMs = 20_000
 
 /** Takes backups during faults, restores each one, and checks its orders and carts (P2, P4). */
 export class BackupClient {

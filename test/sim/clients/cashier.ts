@@ -83,7 +83,8 @@ export class Cashier {
   async dispute(order: OrderRecord): Promise<void> {
     const random = this.#random
     if (!(await this.send(order.id, { to: 'paid' }))) return
-    const [id, amount] = [`dp_${this.#disputes.length}`, 1 + random.below(order.total + 1)]
+    const id = `dp_${this.#disputes.length}`
+    const amount = 1 + random.below(order.total + 1)
     const sent: SentDispute = { order: order.id, id, amount, outcomes: {} }
     this.#disputes.push(sent)
     const reports = random.pick<Dispute['status'][]>([

@@ -9,8 +9,10 @@ import { WebhookReceiver } from './webhook-receiver.ts'
 const types = ['order']
 const name = 'books'
 /** The pause between polls of the feed. */
-const [pauseMinMs, pauseMaxMs] = [200, 1_500]
-const [outageMinMs, outageMaxMs] = [1_000, 12_000]
+const pauseMinMs = 200
+const pauseMaxMs = 1_500
+const outageMinMs = 1_000
+const outageMaxMs = 12_000
 const receiverFailsEvery = 3
 const setupAttemptsMax = 20
 

@@ -5,7 +5,8 @@ import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
 
-const [pauseMinMs, pauseMaxMs] = [300, 3_000]
+const pauseMinMs = 300
+const pauseMaxMs = 3_000
 const size = { width: 160, height: 160 }
 
 /** Uploads an image every second or two during faults, and adds some of them to a product. */

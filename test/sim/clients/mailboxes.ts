@@ -4,7 +4,8 @@ import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
 
-const [outageMinMs, outageMaxMs] = [1_000, 12_000]
+const outageMinMs = 1_000
+const outageMaxMs = 12_000
 const setupAttemptsMax = 20
 const setupPauseMs = 500
 const merchantAddress = 'merchant@sim.test'

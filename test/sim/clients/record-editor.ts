@@ -5,7 +5,8 @@ import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
 
-const [pauseMinMs, pauseMaxMs] = [1_000, 5_000]
+const pauseMinMs = 1_000
+const pauseMaxMs = 5_000
 const ids = ['a', 'b', 'c', 'd']
 
 const defineKind = (name: string) =>
@@ -36,7 +37,8 @@ export class RecordEditor {
 
   async run(shouldContinue: () => boolean): Promise<void> {
     for (let edit = 0; shouldContinue(); edit += 1) {
-      const [id, isDeletion] = [this.#random.pick(ids), this.#random.chance(0.4)]
+      const id = this.#random.pick(ids)
+      const isDeletion = this.#random.chance(0.4)
       const position = this.#random.chance(0.3) ? 1 : undefined
       await this.#client.callAnyNode((api, host) => {
         const [originals, copies] = readLists(api)

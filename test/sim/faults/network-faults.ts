@@ -47,7 +47,8 @@ function ids(hosts: readonly Host[]): MemberId[] {
 function split(scene: Scene): boolean {
   const shuffled = scene.random.shuffle(scene.cluster.inService)
   const size = scene.random.below(shuffled.length - 1) + 1
-  const [one, other] = [shuffled.slice(0, size), shuffled.slice(size)]
+  const one = shuffled.slice(0, size)
+  const other = shuffled.slice(size)
   scene.note(`splits ${names(one)} | ${names(other)}`)
   partition(scene, [ids(one), ids(other)])
   return true

@@ -32,7 +32,8 @@ const shortRetention = { everyMs: 10_000, keep: 1 }
 
 /** Connects a cluster to an SMTP server and a warehouse. Returns what has left the cluster since. */
 function watchOutput({ network }: SimulatedCluster, bucket: SimBucket): () => string[] {
-  const [mails, writes] = [network.mailServer.mails.length, bucket.writes.length]
+  const mails = network.mailServer.mails.length
+  const writes = bucket.writes.length
   const webhooks: string[] = []
   network.hasSmtp = () => true
   network.mailServer.isDown = false

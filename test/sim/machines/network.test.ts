@@ -80,7 +80,8 @@ describe('time', () => {
 
   test('a paused clock defers timers, a stopped one drops them, and a fast one fires early', async () => {
     const scheduler = new Scheduler()
-    const [paused, stopped] = [new SimClock(scheduler), new SimClock(scheduler)]
+    const paused = new SimClock(scheduler)
+    const stopped = new SimClock(scheduler)
     const fast = new SimClock(scheduler, { rate: 2 })
     const seen: string[] = []
     paused.timer(1, () => seen.push('paused 1'))

@@ -37,7 +37,10 @@ function hashName(name: string): number {
 /** Returns a random stream that uses xoshiro128** (Blackman and Vigna, 2018), seeded by splitmix32. */
 export function seededRandom(seed: number): SeededRandom {
   const mix = splitmix32(seed)
-  let [a, b, c, d] = [mix(), mix(), mix(), mix()]
+  let a = mix()
+  let b = mix()
+  let c = mix()
+  let d = mix()
   const draw = (): number => {
     const product = Math.imul(b, 5)
     const result = Math.imul((product << 7) | (product >>> 25), 9) >>> 0
@@ -65,7 +68,8 @@ export function seededRandom(seed: number): SeededRandom {
       const shuffled = [...items]
       for (let index = shuffled.length - 1; index > 0; index -= 1) {
         const other = random.below(index + 1)
-        const [one, two] = [shuffled[index], shuffled[other]]
+        const one = shuffled[index]
+        const two = shuffled[other]
         shuffled[index] = two as (typeof shuffled)[number]
         shuffled[other] = one as (typeof shuffled)[number]
       }

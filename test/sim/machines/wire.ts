@@ -66,7 +66,8 @@ export class SimWire {
 
   /** Whether traffic is blocked in at least one direction, or an endpoint is paused. */
   isSilent(): boolean {
-    const [one, other] = [this.#dialer.transport.id, this.#listener.transport.id]
+    const one = this.#dialer.transport.id
+    const other = this.#listener.transport.id
     const network = this.#network
     const blocked = network.isBlocked(one, other) || network.isBlocked(other, one)
     return blocked || network.isPaused(one) || network.isPaused(other)
@@ -183,7 +184,8 @@ export class SimWire {
   }
 
   #closeRemote(mine: Endpoint, theirs: Endpoint, dark: boolean): void {
-    const [from, to] = [mine.transport.id, theirs.transport.id]
+    const from = mine.transport.id
+    const to = theirs.transport.id
     const isResetLost = dark || this.#network.isBlocked(from, to)
     const { nowMs } = this.#network.scheduler
     // The close arrives after all earlier data. An unreachable peer notices only by timeout.

@@ -25,7 +25,8 @@ function readPixels(attributes: Attributes, side: 'width' | 'height'): number | 
  */
 export function toImageAttributes(src: string, attributes: Attributes): Attributes {
   const own = parseImageUrl(src)
-  let [width, height] = [readPixels(attributes, 'width'), readPixels(attributes, 'height')]
+  let width = readPixels(attributes, 'width')
+  let height = readPixels(attributes, 'height')
   if (own !== null) {
     width ??= Math.ceil(((height ?? own.height) * own.width) / own.height)
     height = Math.ceil((width * own.height) / own.width)

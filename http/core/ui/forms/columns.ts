@@ -12,7 +12,8 @@ const prefix = 'column.'
 export function columnSelects(fields: ColumnFields, { titles, fields: found }: ColumnMap): Html {
   const choices = titles.map((title, at): Choice => [String(at + 1), `${at + 1}: ${title}`])
   const selects = Object.entries(fields).map(([key, { label }]) => {
-    const [name, column] = [prefix + key, String(found[key] ?? '')]
+    const name = prefix + key
+    const column = String(found[key] ?? '')
     const beyond: Choice[] = Number(column) > titles.length ? [[column, column]] : []
     return field(
       { typed: { [name]: column }, optional: '' },

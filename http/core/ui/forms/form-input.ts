@@ -6,7 +6,8 @@
  */
 export function readText(given: string | undefined, stored: string): string {
   if (given === undefined || given === stored) return stored
-  const [text, before] = [given.replace(/\r\n?/g, '\n'), stored.replace(/\r\n?/g, '\n')]
+  const text = given.replace(/\r\n?/g, '\n')
+  const before = stored.replace(/\r\n?/g, '\n')
   return text === before || text === before.replaceAll('\n', '') ? stored : text.trim()
 }
 
@@ -18,7 +19,8 @@ export function moveToPositions<Item>(
   getPosition: (index: number) => string | undefined,
 ): Item[] {
   const keyed = items.map((item, index) => {
-    const [before, entered] = [index + 1, Number(getPosition(index))]
+    const before = index + 1
+    const entered = Number(getPosition(index))
     const position = Number.isFinite(entered) && entered > 0 ? entered : before
     // Shift a moved item by 0.5 in the direction of its move, so that it sorts past the item already at that
     // position.

@@ -16,7 +16,9 @@ type Part = {
 }
 
 /** Element types in the AST of an ICU message: text, `{name}` and `#`. */
-const [literal, plain, hash] = [0, 1, 7]
+const literal = 0
+const plain = 1
+const hash = 7
 const reasons: { readonly [code: string]: string } = {
   EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” is not closed',
   UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',

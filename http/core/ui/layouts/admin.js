@@ -131,6 +131,7 @@ if (document.querySelector('.menu-count') !== null) refreshCounts().catch(() => 
 // On a phone, a row of tabs scrolls. `scrollIntoView` would also move the page.
 for (const tab of document.querySelectorAll('.tabs > [aria-current]')) {
   const row = /** @type {HTMLElement} */ (tab.parentElement)
-  const [own, all] = [tab.getBoundingClientRect(), row.getBoundingClientRect()]
+  const own = tab.getBoundingClientRect()
+  const all = row.getBoundingClientRect()
   row.scrollLeft += own.left + own.width / 2 - (all.left + all.width / 2)
 }

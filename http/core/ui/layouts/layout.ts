@@ -105,7 +105,8 @@ export type Layout = {
 export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html {
   const i18n = layout.i18n ?? shop.i18n
   // shop.js shows these texts when a request fails.
-  const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
+  const lost = i18n.t('frame.lost')
+  const again = i18n.t('frame.again')
   const scheme = layout.colorScheme && html`data-theme="${layout.colorScheme}"`
   return html`<!doctype html>
     <html lang="${layout.language}" class="${layout.kind}" ${scheme}>

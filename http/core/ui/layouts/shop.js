@@ -80,7 +80,8 @@ async function revalidate({ persisted }) {
       ({ headers }) => headers.get('etag'),
       () => null,
     )
-  const [stored, current] = [await read('force-cache'), await read('no-cache')]
+  const stored = await read('force-cache')
+  const current = await read('no-cache')
   if (current !== null && current !== stored) location.reload()
 }
 addEventListener('pageshow', (event) => void revalidate(event))

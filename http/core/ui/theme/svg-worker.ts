@@ -35,7 +35,8 @@ function expandFonts(svg: string): string {
 /** Returns the part to draw. Text gets wider in another font, so the view box grows to hold it. */
 function measure(svg: string) {
   const image = new Resvg(svg, { font })
-  const [drawn, area] = [image.getBBox(), image.getBBox()]
+  const drawn = image.getBBox()
+  const area = image.getBBox()
   if (drawn === undefined || area === undefined) throw new Error('nothing is drawn')
   const [x = 0, y = 0, width = 1, height = 1] = /viewBox="(.*?)"/
     .exec(image.toString())![1]!

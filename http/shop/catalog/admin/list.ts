@@ -135,7 +135,8 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const statuses = productStatusSchema.options.map(
     (status) => [status, capitalize(formatProductStatus(status))] as const,
   )
-  const [products, facets] = [parseProducts(found), search.facets(wanted)]
+  const products = parseProducts(found)
+  const facets = search.facets(wanted)
   const list = await productTable(shop, products, { filter, total: found.total })
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true

@@ -11,7 +11,8 @@
 
   // A card lists the sizes of the main photo of its product's page, so the photo can load together with that
   // page. Unlike a prefetch link, `keepalive` works in Safari.
-  let [fetchedUrl, pressTimer] = ['', 0]
+  let fetchedUrl = ''
+  let pressTimer = 0
   /** @param {PointerEvent} event */
   const fetchPhoto = ({ target }) => {
     const srcset = target.closest?.('.product-card:not([data-other-photo])')?.querySelector('img')?.srcset

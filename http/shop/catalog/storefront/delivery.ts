@@ -23,7 +23,8 @@ function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBac
   const { country, shippingRates } = node.quotes.settings().value
   if (country === null || !variant.requiresShipping) return []
   const rates = findShippingRates(shippingRates, { country }).filter(({ pickup }) => pickup === undefined)
-  const [{ amount, currency }, weightGrams] = [variant.price, variant.weightGrams ?? 0]
+  const { amount, currency } = variant.price
+  const weightGrams = variant.weightGrams ?? 0
   const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort((a, b) => a.price - b.price)
   if (cheapest === undefined) return []
   const texts = [isBackordered ? '' : deliveryText(i18n, cheapest)]

@@ -109,7 +109,8 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
   if ((minPrice ?? maxPrice) === undefined && (price === null || price.min === price.max || panel.total < 2))
     return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
-    const [from, to] = [i18n.money(band.minPrice, currency.code), i18n.money(band.maxPrice, currency.code)]
+    const from = i18n.money(band.minPrice, currency.code)
+    const to = i18n.money(band.maxPrice, currency.code)
     const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
     return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
   })

@@ -55,7 +55,8 @@ function choose(
   let isExact = true
   const choices = options.map(({ name, values }, index): OptionChoice => {
     const collect = (some: readonly Variant[]) => new Set(some.map((variant) => variant.options[name]))
-    const [used, available] = [collect(variants), collect(remaining)]
+    const used = collect(variants)
+    const available = collect(remaining)
     const inStock = collect(remaining.filter((variant) => !isSoldOut(variant)))
     const requested = wanted[index]
     const chosen =

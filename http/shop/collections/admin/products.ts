@@ -94,7 +94,8 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
   const first = (page - 1) * pageLength
   const rows = products.slice(first, first + pageLength).map((handle, index) => {
     const product = shop.node.catalog.product(handle as Handle)
-    const [title, position] = [product?.title ?? handle, String(first + index + 1)]
+    const title = product?.title ?? handle
+    const position = String(first + index + 1)
     return [
       html`${hidden({ [`was.${handle}`]: position })}<input
           type="number"
@@ -199,7 +200,8 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
 
 async function save(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
-  const [typed, place] = [await readForm(context), readPlace(visit)]
+  const typed = await readForm(context)
+  const place = readPlace(visit)
   const apply = async (): Promise<Response> => {
     const saved = await shop.node.collections.put(context.req.param('handle') ?? '', (current) => {
       const collection = requireFound(current)

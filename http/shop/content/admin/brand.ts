@@ -89,7 +89,8 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const texts = logoTexts[name]
   const { removal } = texts
   const { sizeBytesMax } = logoFiles[name]
-  const [label, hint] = [t(texts.label), t(texts.hint, { size: sizeBytesMax / 1024 })]
+  const label = t(texts.label)
+  const hint = t(texts.hint, { size: sizeBytesMax / 1024 })
   const stored = node.settings.read(brandSetting).value[name]
   const mode = name === 'darkLogo' ? 'dark' : 'light'
   const url =
@@ -114,7 +115,8 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       }
     },
     parse: (typed) => {
-      const [type, base64] = [logoTypes.find((one) => one === typed[`${name}Type`]), typed[`${name}Data`]]
+      const type = logoTypes.find((one) => one === typed[`${name}Type`])
+      const base64 = typed[`${name}Data`]
       if (type && base64) return { type, base64 }
       return typed[removal] ? undefined : stored
     },

@@ -109,7 +109,8 @@ export function formatCsvProduct(
   if (product.options.length > optionColumns)
     throw new InvariantError(`${product.handle} gained options during the export`)
   const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
-    const [variant, image] = [product.variants[row], product.images[row]]
+    const variant = product.variants[row]
+    const image = product.images[row]
     const cells: Cells = {
       handle: escapeText(product.handle),
       ...(row === 0 && formatProduct(product)),

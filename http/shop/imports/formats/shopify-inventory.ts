@@ -57,10 +57,12 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
       : (values.quantity(row, column) ?? Number.NaN)
   }
   if (columns.locations.length > 0) return columns.locations.map(read)
-  const [available, counted] = [read(columns.available), read(columns.newOnHand)]
+  const available = read(columns.available)
+  const counted = read(columns.newOnHand)
   if (counted === undefined && available !== undefined) return [available]
   // The units on hand include those that are sold or damaged.
-  const [onHand, current] = [counted ?? read(columns.onHand), read(columns.onHand)]
+  const onHand = counted ?? read(columns.onHand)
+  const current = read(columns.onHand)
   const reserved =
     available === undefined || current === undefined
       ? (read(columns.committed) ?? 0) + (read(columns.unavailable) ?? 0)

@@ -109,7 +109,8 @@ function readStatus({ columns, values }: Reading, row: Row): ProductStatus | und
 
 /** The merchant's own product type wins over the category in Shopify's taxonomy. */
 function readCategory({ columns, values }: Reading, row: Row): string | undefined {
-  const [type, path] = [row.text(columns.type), row.text(columns.category)]
+  const type = row.text(columns.type)
+  const path = row.text(columns.category)
   if (!path) return type ?? path
   const isId = /^(?:\d+|gid:.*|[a-z]{2}(?:-\d+)+)$/.test(path)
   if (!type && !isId) return readCategoryPath(path.replace(/^\d+ - /, ''), values.warn)
@@ -145,7 +146,8 @@ function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row |
 function readImages({ columns, values }: Reading, rows: Rows): ProductFields['images'] {
   const found = new Map<string, { src: string; alt: string; position: number }>()
   for (const row of rows) {
-    const [src, alt = ''] = [row.text(columns.imageSrc), row.verbatim(columns.imageAlt)]
+    const src = row.text(columns.imageSrc)
+    const alt = row.verbatim(columns.imageAlt) ?? ''
     const position = Number(row.text(columns.imagePosition)) || Number.MAX_SAFE_INTEGER
     // Handmade files repeat an image in each variant's row.
     if (src) found.getOrInsert(`${position} ${src}`, { src, alt, position })
@@ -173,7 +175,8 @@ function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
 function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row): VariantPatch['options'] {
   let options: VariantPatch['options']
   for (const [at, { index, value: column }] of columns.options.entries()) {
-    const [name, value] = [names[at], row.text(column)]
+    const name = names[at]
+    const value = row.text(column)
     if (!value) continue
     if (!name)
       throw new LineError(

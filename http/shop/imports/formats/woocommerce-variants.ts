@@ -45,7 +45,9 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
 function parseDate(text: string): number[] {
   const [, first = '', second = '', third = ''] =
     /^(\d{1,4})[-./] ?(\d\d?)[-./] ?(\d{1,4})\b/.exec(text) ?? []
-  const [a, b, c] = [Number(first), Number(second), Number(third)]
+  const a = Number(first)
+  const b = Number(second)
+  const c = Number(third)
   if (first.length === 4) return [Date.UTC(a, b - 1, c)]
   const year = c < 100 ? 2000 + c : c
   const toTime = (month: number, day: number) =>
@@ -69,7 +71,8 @@ function readInstants({ timeZone }: WooReading, text: string, daysLater: number)
 function readPeriod(reading: WooReading, row: Row) {
   const { columns, values } = reading
   const now = new Date(reading.nowMs).toISOString()
-  const [start, end] = [row.text(columns.saleStart), row.text(columns.saleEnd)]
+  const start = row.text(columns.saleStart)
+  const end = row.text(columns.saleEnd)
   const starts = start ? readInstants(reading, start, 0) : [now]
   const [endsAt, laterEnd] = end ? readInstants(reading, end, 1) : [null]
   const startsAt = starts.at(-1)

@@ -167,7 +167,8 @@ export function openRedirects(
     throw unreadable('choose the columns of the old and the new URL')
   const inFile = new Map<string, string>()
   const parse = (row: Row): RedirectFields => {
-    const [path = '', target = ''] = [row.text(from), row.text(to)]
+    const path = row.text(from) ?? ''
+    const target = row.text(to) ?? ''
     try {
       return parseRedirect(shop, options, { path, target: addFirstSlash(target) })
     } catch (error) {

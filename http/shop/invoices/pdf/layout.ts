@@ -12,7 +12,9 @@ const logoBox = { width: 170, height: 56 }
 const qrCodeSize = 76
 const quietZone = 8
 const firstColumnWidthMin = 60
-const [ink, muted, hairline] = ['#1a1a1a', '#5c5c5c', '#d4d4d4']
+const ink = '#1a1a1a'
+const muted = '#5c5c5c'
+const hairline = '#d4d4d4'
 const plain: Style = { font: 'regular', size: 8.5, color: ink }
 const small: Style = { font: 'regular', size: 7.5, color: muted }
 const strong: Style = { font: 'bold', size: 10, color: ink }
@@ -59,7 +61,8 @@ class Flow {
     this.reserve(getHeight(cells))
     const top = this.y
     const rest = cells.map((cell) => {
-      let [y, count] = [top, 0]
+      let y = top
+      let count = 0
       for (const line of cell.lines) {
         if (y + getLineHeight(line) > this.#bottom) break
         this.typesetter.draw(line, cell.x, y, cell.anchor)
@@ -225,7 +228,8 @@ function drawPayment(flow: Flow, { remarks, account, qrCode }: Sheet): void {
   flow.y += gap
   flow.reserve(codeHeight)
   flow.reserve(sum(rows.map((cells) => getHeight(cells) + gap / 2)))
-  const [top, page] = [flow.y, flow.pdf.page]
+  const top = flow.y
+  const page = flow.pdf.page
   if (qrCode !== null) {
     const { modules } = qrCode
     flow.pdf

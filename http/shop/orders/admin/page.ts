@@ -81,7 +81,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const { lines, total, currency } = order
   if (lines.length === 0) return changesTable(shop, order)
   const returned = countReturned(order)
-  const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
+  const shipped = countShipped(order)
+  const unshipped = countUnshipped(order)
   const removed = countFulfillable(order).map((units, line) => lines[line]!.quantity - units)
   const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
   const rows = lines.map(

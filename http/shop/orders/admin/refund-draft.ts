@@ -50,7 +50,8 @@ export function sumUnassigned(order: OrderRecord): number {
  * ship, and `assign` says what an earlier amount was for.
  */
 export function createRefundValues(order: OrderRecord, { all, unshipped, assign }: FormValues): FormValues {
-  const [isAll, isAssigning] = [all === 'true', assign === 'true']
+  const isAll = all === 'true'
+  const isAssigning = assign === 'true'
   const chosen = unshipped === 'true' ? countUnshipped(order) : []
   const lines = getRemainder(order).quantities.map(
     (left, line) => [`quantity-${line}`, String(isAll ? left : (chosen[line] ?? 0))] as const,

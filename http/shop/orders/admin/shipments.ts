@@ -136,7 +136,8 @@ export function parcelLeftCard(
   order: OrderRecord,
   failed: FormState,
 ): Html | '' {
-  const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
+  const shipped = countShipped(order)
+  const unshipped = countUnshipped(order)
   const hasOthers = countShippable(order, true).some(
     (units, line) => units > shipped[line]! + unshipped[line]!,
   )

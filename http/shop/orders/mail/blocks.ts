@@ -51,7 +51,8 @@ export function quantities(
 /** Lists the lines and totals as they were ordered, and what was taken off since. */
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
   const { lines, total, currency } = withLineMetadata(order)
-  const [remarks, credited] = [describeCredited(i18n, order), sumCredits(order)]
+  const remarks = describeCredited(i18n, order)
+  const credited = sumCredits(order)
   const items = lines.map((line, index) => ({
     variant: line.variant,
     label: labelLine(line),

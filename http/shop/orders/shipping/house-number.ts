@@ -105,7 +105,8 @@ function splitFirst(line: string, country: string): StreetParts | null {
   // In Canada, `3-12` is the unit 3 of the house 12.
   if (number === undefined || (country === 'CA' && number.includes('-'))) return null
   const end = trailingUnit.exec(rest)?.index ?? rest.length
-  const [street, after] = [rest.slice(0, end), trim(rest.slice(end))]
+  const street = rest.slice(0, end)
+  const after = trim(rest.slice(end))
   // `3 Rose Court, 12 High Street` has two candidates, and so has `3 12 High Street`.
   const isLabeled = after.startsWith('#') || labeledAddition.test(after)
   if (otherNumber.test(street) || (/\d/.test(after) && !isLabeled)) return null

@@ -170,7 +170,8 @@ export function lineList(
  */
 export function describeCredited(i18n: I18n, order: OrderRecord): string[] {
   if (sumCredits(order) === 0 || order.status === 'cancelled') return order.lines.map(() => '')
-  const [kept, credited] = [countFulfillable(order), countReturned(order)]
+  const kept = countFulfillable(order)
+  const credited = countReturned(order)
   const remark = (key: 'order.removed' | 'order.returned', count: number): string =>
     count === 0 ? '' : ` · ${i18n.t(key, { quantity: String(count) })}`
   return order.lines.map(({ quantity }, line) => {

@@ -47,7 +47,9 @@ export function storeRate<List extends RateList>(
       visit.shop.node.quotes.update((settings) => {
         // Of two overlapping rates, the later one gets the error.
         const next = prepareSettings({ ...settings, [list]: [...listOthers(settings, visit), rate] })
-        const [old, prepared, rates] = [findRate(settings, visit), getRates(next).at(-1)!, getRates(settings)]
+        const old = findRate(settings, visit)
+        const prepared = getRates(next).at(-1)!
+        const rates = getRates(settings)
         const position = old ? rates.indexOf(old) : findPosition(rates, prepared)
         return position < 0 ? next : { ...next, [list]: rates.toSpliced(position, old ? 1 : 0, prepared) }
       }),

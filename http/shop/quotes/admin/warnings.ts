@@ -28,7 +28,8 @@ export function formatWeight({ i18n }: AppContext, grams: number): string {
 function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
   // The country's rates are for parts of it.
   if (rates.length === 0) return ''
-  const [grams, subtotal] = [findGap(rates.map(toWeights)), findGap(rates.map(toSubtotals))]
+  const grams = findGap(rates.map(toWeights))
+  const subtotal = findGap(rates.map(toSubtotals))
   if (grams === 0) return t('light orders, or products without a weight')
   if (grams < Infinity) return t('an order just over {weight}', { weight: formatWeight(shop, grams - 1) })
   if (subtotal === 0) return t('small orders')

@@ -80,8 +80,10 @@ export async function readTable(
 ): Promise<{ rates: TaxRate[]; repeated: number }> {
   const errors = new Set<string>()
   const rates = new Map<string, TaxRate>()
-  const [index, prioritized] = [new PriorityIndex(), [] as Row[]]
-  let [count, repeated] = [0, 0]
+  const index = new PriorityIndex()
+  const prioritized = [] as Row[]
+  let count = 0
+  let repeated = 0
   const requireValid = (errorCountMin = 1): void => {
     if (errors.size >= errorCountMin) throw invalidField(field, [...errors].join('. '))
   }

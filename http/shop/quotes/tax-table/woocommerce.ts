@@ -39,7 +39,8 @@ export function isWooCommerceLine(cells: readonly string[]): boolean {
 
 /** Returns the fewest starts of postal codes that cover a range of numbers with the same count of digits. */
 function coverRange(first: string, last: string, start = ''): string[] {
-  const [least, most] = [start.padEnd(first.length, '0'), start.padEnd(first.length, '9')]
+  const least = start.padEnd(first.length, '0')
+  const most = start.padEnd(first.length, '9')
   if (most < first || least > last) return []
   if (least >= first && most <= last && start !== '') return [start]
   return Array.from({ length: 10 }, (_, digit) => coverRange(first, last, `${start}${digit}`)).flat()
@@ -76,11 +77,9 @@ function splitList(cell: string): string[] {
 export function readWooCommerceLine(cells: readonly string[], line: number): Row[] | null {
   const [code = '', state = '', postalCodes = '', cityList = '', percent = '', name = ''] = cells
   const [priority, compound, shipping, taxClass = ''] = cells.slice(6)
-  const [country, rate, cities] = [
-    code.toUpperCase() || otherCountries,
-    toPercent(percent),
-    splitList(cityList),
-  ]
+  const country = code.toUpperCase() || otherCountries
+  const rate = toPercent(percent)
+  const cities = splitList(cityList)
   const entries = splitList(postalCodes)
   const region = state === '*' ? null : state
   // A range or a wildcard is meant as a start, so it is written in a form that can't be mistaken.

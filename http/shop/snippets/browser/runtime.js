@@ -66,8 +66,10 @@
   /** @type {string[]} */
   let granted = []
   let isStarted = false
-  /** @type {[Snippets.TrackedEvent[], Snippets.TrackedEvent[]]} */
-  const [forTagManager, forGtag] = [[], []]
+  /** @type {Snippets.TrackedEvent[]} */
+  const forTagManager = []
+  /** @type {Snippets.TrackedEvent[]} */
+  const forGtag = []
   const pushEvents = () => {
     if (!isStarted) return
     const layer = (globalThis.dataLayer ??= [])

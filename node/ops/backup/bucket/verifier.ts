@@ -153,7 +153,8 @@ export class BucketVerifier {
     ): Promise<void> => {
       for (const object of objects) {
         await slice.step()
-        const [group, atMs] = [toGroup(object), this.#checkedAtMs.get(object.key)]
+        const group = toGroup(object)
+        const atMs = this.#checkedAtMs.get(object.key)
         const recheckMs = budgets[group].recheckIntervals * Math.min(everyMs, hourMs)
         if (atMs !== undefined && clock.monotonicMs() - atMs < recheckMs) checkedAtMs.set(object.key, atMs)
         else if (object.isWhole && !this.#damagedKeys.has(object.key)) groups[group].push(object.key)

@@ -154,7 +154,8 @@ export class CartCursors {
 
   /** Estimates how many carts the slowest cursor has yet to pass. It is 0 only if none has any. */
   progress(isCounted: (member: MemberId) => boolean = () => true): { pending: number; total: number } {
-    let [pending, total] = [0, 0]
+    let pending = 0
+    let total = 0
     for (const [member, { range, handOff }] of this.byMember) {
       if (!isCounted(member)) continue
       if (handOff !== null)

@@ -349,7 +349,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
       logger.error(data, 'an event expired from the feed before it was delivered')
       return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
     }
-    const [event, startedAtMs] = [feed.toEvent(row), clock.monotonicMs()]
+    const event = feed.toEvent(row)
+    const startedAtMs = clock.monotonicMs()
     const countAttempts = (id: MemberId): number => this.#senders.countAttempts(id)
     const sender = choice.choose(
       { others, primary: selfId, countAttempts },

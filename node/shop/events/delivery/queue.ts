@@ -22,8 +22,9 @@ export type QueuePolicy = {
   readonly isOrdered: (type: string) => boolean
 }
 
-/** The shortest and longest delay before resending an event that the receiver rejected. */
-const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
+/** The shortest delay before resending an event that the receiver rejected. */
+const retryDelayMinMs = 5_000
+const retryDelayMaxMs = 3_600_000
 /** How long failures may last before the event is dropped or the reader is disabled. */
 export const retryWindowMs = 3 * dayMs
 /**

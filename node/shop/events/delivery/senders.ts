@@ -215,7 +215,8 @@ export class Senders<Result extends object> {
     const prepared = await this.#channel.prepare(reader, event)
     if (typeof prepared === 'string' || !('transmit' in prepared)) return prepared
     const askedAtMs = clock.monotonicMs()
-    const [request, options] = [{ id, recipient: prepared.recipient }, { timeoutMs: permitLifetimeMs }]
+    const request = { id, recipient: prepared.recipient }
+    const options = { timeoutMs: permitLifetimeMs }
     const permit = await router.tryRequest(primary, this.#channel.rpcs.permit, request, options)
     // After a pause, the response can come before the timer.
     const isValid = permit?.isGranted === true && clock.monotonicMs() - askedAtMs < permitLifetimeMs

@@ -87,7 +87,8 @@ export function applyReissue(
   { order: id, invoice: number }: { readonly order: OrderId; readonly invoice: string },
   position: EntryPosition,
 ): ApplyOutcome<string> {
-  const [order, invoice] = [tables.orders.get(id), tables.invoices.get(number)]
+  const order = tables.orders.get(id)
+  const invoice = tables.invoices.get(number)
   if (order === null || invoice?.order !== id || invoice.kind !== 'invoice')
     return failed('not-found', 'the order has no such invoice')
   const [current = number] = listDocuments(tables, order)

@@ -52,7 +52,8 @@ export function checkReopening(
 /** Returns why too little stock, or of its code, is left for what an order takes back, or null. */
 export function checkLimits(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
   const path = 'ignoreLimits'
-  const [earlier, later] = [countRestocked(before), countRestocked(after)]
+  const earlier = countRestocked(before)
+  const later = countRestocked(after)
   const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
   for (const { variant, title, quantity: units } of sumByVariant(needed)) {
     if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))

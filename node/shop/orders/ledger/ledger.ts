@@ -157,7 +157,13 @@ function replay(order: LedgerOrder): Step[] {
   const history = omitVoided(order.history)
   const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
   const reopened = history.findLastIndex(({ status }) => status === 'reopened')
-  let [paid, refunded, refunding, credited, writtenOff, zeroPayments, creditedUnits] = [0, 0, 0, 0, 0, 0, 0]
+  let paid = 0
+  let refunded = 0
+  let refunding = 0
+  let credited = 0
+  let writtenOff = 0
+  let zeroPayments = 0
+  let creditedUnits = 0
   let status: OrderStatus = 'pending'
   return history.map((stored, index) => {
     // A cancellation that was undone has no effect, so the money after it counts like any other.
@@ -234,7 +240,8 @@ export function getExpectedLedger(order: LedgerOrder): Ledger {
 export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Ledger & { offset: number } {
   const sumOffsets = (name: HistoryEntry['status']): number =>
     sum(order.history.map(({ status, exchange, amount = 0 }) => (exchange && status === name ? amount : 0)))
-  const [received, given] = [sumOffsets('paid'), sumOffsets('refunded')]
+  const received = sumOffsets('paid')
+  const given = sumOffsets('refunded')
   const { paid, refunded } = ledger
   return { ...ledger, paid: paid - received, refunded: refunded - given, offset: received - given }
 }

@@ -90,7 +90,8 @@ export function namesGoods({
 /** Returns the units and the amount to credit of each line. */
 function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder) {
   const { lines = [] } = change
-  const [quantities, reductions] = [order.lines.map(() => 0), order.lines.map(() => 0)]
+  const quantities = order.lines.map(() => 0)
+  const reductions = order.lines.map(() => 0)
   for (const [index, { line, quantity, amount }] of lines.entries()) {
     const path = `lines.${index}`
     if (line >= quantities.length)

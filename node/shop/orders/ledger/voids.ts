@@ -40,7 +40,8 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
     const history = [...order.history, { status: 'voided', at: '', by: 'admin', ...plan } as const]
     return { ...order, history, status: getLedger({ ...order, history }).status }
   }
-  const [before, after] = [countFulfillable(order), countFulfillable(apply({ voids: index }))]
+  const before = countFulfillable(order)
+  const after = countFulfillable(apply({ voids: index }))
   const isUnshipping = order.lines.some(
     (one, line) => one.requiresShipping !== false && after[line]! > before[line]!,
   )
@@ -48,7 +49,8 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   const voided = apply(plan)
   if (!isSale(voided.status) || later.some((one) => dependsOn(one, credit)))
     return { problem: 'a later change of the order builds on this credit' }
-  const [earlier, overshipped] = [countUnshipped(order), countOvershipped(order)]
+  const earlier = countUnshipped(order)
+  const overshipped = countOvershipped(order)
   const shipsTwice = countUnshipped(voided).some(
     (units, line) => units > earlier[line]! && overshipped[line]! > 0,
   )
@@ -72,7 +74,8 @@ export function sumChargedBack({ history }: OrderRecord): number {
 }
 
 function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: boolean): Plan | Rejection {
-  const [{ amount = 0, isChargeback }, index] = [entry, order.history.indexOf(entry)]
+  const { amount = 0, isChargeback } = entry
+  const index = order.history.indexOf(entry)
   const plan = { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) } as const
   const hasCredit = omitVoided(order.history)[index]!.credit !== undefined
   if (keepsCredit || !hasCredit || isCreditNeeded(order, amount)) return plan

@@ -144,7 +144,8 @@ function findDiscount(
  * valid.
  */
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
-  const [subtotal, { lines }] = [computeSubtotal(intent), intent]
+  const subtotal = computeSubtotal(intent)
+  const { lines } = intent
   const { total: shown, discountCode: code, shippingMethod } = intent.terms
   const found = code === undefined ? undefined : findDiscount(tables, intent, code, at)
   if (found !== undefined && 'reason' in found) return { reason: 'discount-invalid', discountRefusal: found }

@@ -44,7 +44,8 @@ function findLive(order: OrderRecord, number: number | null | undefined): Shipme
 export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): number[] {
   const unshipped = countUnshipped(order)
   if (!hasLeft || unshipped.some((units) => units > 0)) return unshipped
-  const [shipped, overshipped] = [countShipped(order), countOvershipped(order)]
+  const shipped = countShipped(order)
+  const overshipped = countOvershipped(order)
   return order.lines.map(({ quantity, requiresShipping }, line) =>
     requiresShipping === false ? 0 : Math.max(0, quantity - shipped[line]! - overshipped[line]!),
   )

@@ -125,7 +125,8 @@ export class StructureCache {
 
   async #save(): Promise<void> {
     const { clock, storage, diskSpace } = this.#context
-    const [key, { loadedRows }] = [this.#getKey(), this.#structure]
+    const key = this.#getKey()
+    const { loadedRows } = this.#structure
     const parts = await this.#copyParts()
     if (parts === null) return
     const buffers = await encodeFile(clock, key, parts)

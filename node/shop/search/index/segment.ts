@@ -55,7 +55,9 @@ export class Segment {
     // A counting sort: this array first counts each term's postings, and then holds the position of its next
     // one.
     const next = new Int32Array(termsEnd)
-    const [terms, offsets, postings] = [this.#terms, this.#offsets, this.#postings]
+    const terms = this.#terms
+    const offsets = this.#offsets
+    const postings = this.#postings
     for (let index = 0; index < terms.length; index += 1) {
       let count = 0
       for (let at = offsets[index]!; at < offsets[index + 1]!; at += 1)
@@ -81,7 +83,8 @@ export class Segment {
    * offsets.
    */
   static #allocate(counts: Int32Array): Segment {
-    const [terms, offsets] = [[] as number[], [0]]
+    const terms = [] as number[]
+    const offsets = [0]
     for (let term = 0, offset = 0; term < counts.length; term += 1) {
       const count = counts[term]!
       if (count === 0) continue

@@ -40,7 +40,8 @@ export class Signatures {
   }
 
   delete(id: number): void {
-    const [slices, first] = [this.#slices, this.#locate(id)]
+    const slices = this.#slices
+    const first = this.#locate(id)
     for (let bit = 0; bit < this.#size; bit += 1) slices[first + bit * blockWords]! &= ~(1 << id)
   }
 
@@ -49,7 +50,8 @@ export class Signatures {
    * characters.
    */
   findCandidates(substring: string): number[] {
-    const [slices, blockLength] = [this.#slices, this.#size * blockWords]
+    const slices = this.#slices
+    const blockLength = this.#size * blockWords
     const offsets = Int32Array.from({ length: substring.length - 1 }, (_, at) =>
       this.#toOffset(substring, at + 1),
     )

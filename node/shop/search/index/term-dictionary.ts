@@ -111,7 +111,9 @@ export class TermDictionary {
   }
 
   findByStem(stem: string): number[] {
-    const [hash, hashes, ids] = [hashStem(stem), this.#stemHashes, [] as number[]]
+    const hash = hashStem(stem)
+    const hashes = this.#stemHashes
+    const ids = [] as number[]
     for (let id = hashes.indexOf(hash); id >= 0; id = hashes.indexOf(hash, id + 1))
       if (this.language.stem?.(this.terms[id]!) === stem) ids.push(id)
     return ids

@@ -13,8 +13,12 @@ import { TermDictionary } from './term-dictionary.ts'
 
 /** The work of one step, which takes a few milliseconds. Its unit is a character of product JSON. */
 const stepWork = 200_000
-/** The work of reading a row, of adding a term to the dictionary, and of replacing a segment. */
-const [rowWork, termWork, segmentWork] = [500, 300, 100_000]
+/** The work of reading a row. */
+const rowWork = 500
+/** The work of adding a term to the dictionary. */
+const termWork = 300
+/** The work of replacing a segment. */
+const segmentWork = 100_000
 /** Rows per query. Few, because a row may have a megabyte. */
 const queryRows = 10
 /** For more terms than this, a scan of a segment's terms is faster than a binary search for each. */
@@ -193,8 +197,10 @@ export class TextIndex implements Cacheable {
 
   /** Searches see the restored content only once it is whole. */
   *#takeParts(take: TakePart): Generator<number, void> {
-    const [fingerprints, isActive] = [new Fingerprints(take()), take<Uint8Array<ArrayBuffer>>()]
-    const [codes, dictionary] = [new CodeIndex(), new TermDictionary(this.#language)]
+    const fingerprints = new Fingerprints(take())
+    const isActive = take<Uint8Array<ArrayBuffer>>()
+    const codes = new CodeIndex()
+    const dictionary = new TermDictionary(this.#language)
     codes.restore(take)
     yield* dictionary.restore(take).map(() => stepWork)
     const [length = 0] = take<Int32Array<ArrayBuffer>>()

@@ -86,7 +86,8 @@ class Tokenizer {
 
   #pushNumber(number: string, isInches: boolean, start: number, end: number): void {
     const text = toCanonicalNumber(number.slice(0, termLengthMax))
-    const [before, last] = [this.tokens.at(-2), this.tokens.at(-1)]
+    const before = this.tokens.at(-2)
+    const last = this.tokens.at(-1)
     const isAfterSize = before !== undefined && (before.kind === 'number' || unitSymbols.has(before.text))
     const isDimension = isAfterSize && last?.text === 'x' && start - last.end <= 1
     if (isDimension) this.tokens.pop()
@@ -96,7 +97,8 @@ class Tokenizer {
 
   #pushCharacters(run: string, offset: number): void {
     for (const { 0: text, index } of toHiragana(run).matchAll(characterPattern)) {
-      const [start, end] = [offset + index, offset + index + text.length]
+      const start = offset + index
+      const end = offset + index + text.length
       this.tokens.push({ kind: 'character', text, whole: text, start, end, isLinked: index > 0 })
     }
   }
@@ -168,7 +170,8 @@ export function visitTerms(
 ): void {
   const tokens = tokenize(normalize(text))
   for (let at = 0; at < tokens.length; at += 1) {
-    const [token, next] = [tokens[at]!, tokens[at + 1]]
+    const token = tokens[at]!
+    const next = tokens[at + 1]
     const isLetter = joinsLetters && next?.kind === 'word' && /^[b-z]$/.test(token.text)
     const isWeak = token.isLinked && token.text.includes('/') && /^\d{1,2}$/.test(tokens[at - 1]!.text)
     if (next !== undefined && (next.isLinked || isLetter)) add(joinTokens(token, next), isWeak)

@@ -81,7 +81,9 @@ test(
     for (const [name, expected, toRequest] of revocations) {
       const email = `${name}@example.org`
       await n1.node.users.register({ email, password })
-      const [token, other, unrelated] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
+      const token = await logIn(n1, email)
+      const other = await logIn(n1, email)
+      const unrelated = await guest(n1)
       const reset = await requestReset(n1, email)
       const checks = {
         session: () => isAccepted(n2, token),

@@ -21,10 +21,8 @@ const forOperators = [
 
 test('the public port serves no operator routes, and the admin port serves all routes', async () => {
   const { app } = (await stockedShop()).app
-  const [shop, operators] = [
-    await listenLocally(app, { audience: 'shoppers' }),
-    await listenLocally(app, { audience: 'everybody' }),
-  ]
+  const shop = await listenLocally(app, { audience: 'shoppers' })
+  const operators = await listenLocally(app, { audience: 'everybody' })
   const get = async ({ port }: { port: number }, path: string) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: asAdmin, redirect: 'manual' })
     const isStream = response.headers.get('content-type') === 'text/event-stream'

@@ -97,10 +97,8 @@ test('after any changes, each cached response equals one that is rendered anew',
   const expectCurrent = async (): Promise<void> => {
     const fresh = createTestNode(app.host)
     for (const path of paths) {
-      const [cached, rendered] = [
-        await fetch(`http://127.0.0.1:${port}${path}`),
-        await fetchFrom(fresh, path),
-      ]
+      const cached = await fetch(`http://127.0.0.1:${port}${path}`)
+      const rendered = await fetchFrom(fresh, path)
       expect(cached.status, path).toEqual(rendered.status)
       expect(await cached.text(), path).toEqual(rendered.text)
     }

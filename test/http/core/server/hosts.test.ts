@@ -8,7 +8,8 @@ import { putSnippets } from '../../../fixtures/snippets.ts'
 import { WebClient } from '../../../fixtures/web-client.ts'
 import { invite, staffPath } from '../../staff.ts'
 
-const [publicUrl, adminUrl] = ['https://shop.example', 'https://admin.shop.example']
+const publicUrl = 'https://shop.example'
+const adminUrl = 'https://admin.shop.example'
 const form = { 'content-type': 'application/x-www-form-urlencoded' }
 const tracker = { purpose: 'necessary', html: '<script>track()</script>' }
 

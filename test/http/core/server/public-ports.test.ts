@@ -21,7 +21,8 @@ import { needs, program } from '../../../harness/requirements.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { hire, staffPath } from '../../staff.ts'
 
-const [host, origin] = ['127.0.0.1', 'https://shop.test']
+const host = '127.0.0.1'
+const origin = 'https://shop.test'
 const groups = {
   '/cluster': ['/cluster', '/api/cluster', '/api/cluster/events', '/api/cluster/history', '/api/%63luster'],
   '/metrics': ['/metrics'],
@@ -37,7 +38,8 @@ type Options = Partial<HttpOptions> & { nodes?: number; publicPaths?: string[]; 
 async function start({ nodes = 1, publicPaths = [], audience = 'everybody', ...http }: Options = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'souk-tls-'))
   const files = makeCertificate(directory, host)
-  const [chain, key] = [readFileSync(files.certificate, 'utf8'), readFileSync(files.key, 'utf8')]
+  const chain = readFileSync(files.certificate, 'utf8')
+  const key = readFileSync(files.key, 'utf8')
   rmSync(directory, { recursive: true })
   const { port, release } = await claimBasePort()
   onTestFinished(release)

@@ -45,7 +45,8 @@ describe('the render queue', () => {
 
   test('lets work of several ticks finish between two pages', async () => {
     const { steps, request, flood } = createBusyQueue()
-    const [first, rest] = [request('crawler'), flood('crawler', 20)]
+    const first = request('crawler')
+    const rest = flood('crawler', 20)
     await first
     for (let ticks = 1; ticks < yieldTicks; ticks += 1) await setImmediate()
     expect(steps).toHaveLength(1)
@@ -74,7 +75,8 @@ describe('the render queue', () => {
 
   test('when it is full, sheds the newest requests of the client that has the most', async () => {
     const { queue, request, flood } = createBusyQueue()
-    const [crawler, shopper] = [flood('crawler', waitingMax + 1), request('shopper')]
+    const crawler = flood('crawler', waitingMax + 1)
+    const shopper = request('shopper')
     expect(queue.size).toBe(waitingMax)
     expect(await shopper).toBe('admitted')
     expect((await crawler).slice(-3)).toEqual(['admitted', 'overloaded', 'overloaded'])

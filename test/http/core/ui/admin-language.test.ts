@@ -87,7 +87,8 @@ test('no admin page has English left in German', async () => {
       pattern.replace(/:\w+/, sample).replace(/:\w+/, '0') + (pattern === '/admin/search' ? '?q=ada' : '')
     const read = (language: string) =>
       fetchFrom(app, path, { headers: { ...client.headers(), 'accept-language': language } })
-    const [english, translated] = [await read('en'), await read('de')]
+    const english = await read('en')
+    const translated = await read('de')
     if (english.status !== 200 || !english.text.startsWith('<!doctype')) continue
     count += 1
     for (const text of listTexts(english.text).intersection(listTexts(translated.text)))

@@ -33,7 +33,8 @@ test('admin pages check the login, the role and the origin, and are in the staff
     })
   })
   const { app } = await startShop({ extensions: [[extension]] })
-  const [owner, { client: editor }] = [await AdminClient.at(app), await hire(app, 'Eve', 'catalog')]
+  const owner = await AdminClient.at(app)
+  const { client: editor } = await hire(app, 'Eve', 'catalog')
   for (const path of ['/admin/ext/test/run', '/admin/ext/test/notes/new']) {
     const send = (headers: Record<string, string>) => fetchFrom(app, path, { type, body: 'id=a', headers })
     expect({

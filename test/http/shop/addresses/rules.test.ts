@@ -11,7 +11,8 @@ import { taxRateSchema } from '../../../../node/shop/quotes/tax-rate.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
 import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
 
-const [english, german] = [new I18n('en', () => 2), new I18n('de', () => 2)]
+const english = new I18n('en', () => 2)
+const german = new I18n('de', () => 2)
 
 /** Returns valid values for every field that a country could have. */
 function fillForm(country: string): { [name: string]: string } {

@@ -61,7 +61,8 @@ describe('the API', () => {
     expect(listPaths(await order({ address: '1 Lane', country: 'AE' }))).toEqual(['contact.region'])
     expect(orders()).toEqual([])
     const contact = { ...ada, region: 'new york', phone: '\u202a+1 555 0100\u202c' }
-    const [placed, again] = [await order(contact), await order(contact)]
+    const placed = await order(contact)
+    const again = await order(contact)
     expect(placed.json['contact']).toEqual({ ...ada, phone: '+1 555 0100' })
     expect(again.status).toBe(201)
     expect(again.json['id']).toEqual(placed.json['id'])

@@ -92,7 +92,8 @@ test('it has who hired and removed a person, without the password', async () => 
 
 test('it has who renewed an invitation, and who took a key over', async () => {
   const app = await mailingShop()
-  const [{ client }, { id }] = [await hire(app, 'Ada', 'owner'), await invite(app, 'Bo', 'owner')]
+  const { client } = await hire(app, 'Ada', 'owner')
+  const { id } = await invite(app, 'Bo', 'owner')
   await createKey(app, 'till', 'reader', await createKey(app, 'erp'))
   skip(app, 1_000)
   await client.post(`/admin/staff/${id}/reset`, {})

@@ -30,7 +30,8 @@ test('the log opens after every kind of command that it records, and names who s
     host.parts.log.submit(application.commands.byKind.get(kind) as never, body as never)
   const importFile = (body: string) =>
     fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
-  const [{ id, lines }, { id: spam }] = [await order(app), await order(app)]
+  const { id, lines } = await order(app)
+  const { id: spam } = await order(app)
   const draft = { lines: [{ variant: lines[0]!.variant, quantity: 1 }], contact }
   const session = {
     gateway: 'stripe',

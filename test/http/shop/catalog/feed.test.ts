@@ -134,7 +134,9 @@ test('concurrent downloads share a bounded step per tick, also over drafts and l
   ])
   const { catalog, stock } = app.node
   const all = catalog.allProducts.bind(catalog)
-  let [work, workMax, isRunning] = [0, 0, true]
+  let work = 0
+  let workMax = 0
+  let isRunning = true
   const count = (): boolean => (workMax = Math.max(workMax, (work += 1))) < 0
   vi.spyOn(catalog, 'allProducts').mockImplementation(() => Iterator.from(all()).filter(() => !count()))
   vi.spyOn(stock, 'isSoldOut').mockImplementation(count)

@@ -107,7 +107,8 @@ test.each([
 test('in the EU, shoppers see at most the lowest price of 30 days, and staff see why', async () => {
   const { app, put, bulk, read, stored, shown } = await setUp()
   const readApi = async () => {
-    const [one, list] = [await fetchFrom(app, '/api/products/lamp'), await fetchFrom(app, '/api/products')]
+    const one = await fetchFrom(app, '/api/products/lamp')
+    const list = await fetchFrom(app, '/api/products')
     expect(list.json['items']).toEqual([one.json])
     return [one.json['variants']?.[0]?.['compareAtPrice']?.['amount'], one.headers.get('etag')]
   }
@@ -300,7 +301,8 @@ test('forms, files and the API schedule a sale in the shop’s zone, keep it and
   await put({ price: usd(10_000) })
   const unscheduledVersion = app.node.catalog.version()
   await put({ price: usd(10_000), scheduledSale })
-  const [csv, jsonl] = [await download('csv'), await download('jsonl')]
+  const csv = await download('csv')
+  const jsonl = await download('jsonl')
   const days = { firstDay: '2099-07-01', lastDay: '2099-07-31' }
   const ways = {
     editor: () =>

@@ -39,10 +39,8 @@ test('the home page shows the welcome, and the chosen collections that have prod
   await put(app, 'collections/light', { title: 'Light', filter: { categories: ['lamps'] } })
   await put(app, 'collections/wear', { title: 'Wear', products: ['shirt'] })
   await put(app, 'collections/empty', { title: 'Empty', inMenu: false })
-  const [text, button] = [
-    '<p>Hello</p><script>alert(1)</script>',
-    { label: 'Look', href: '/collections/wear' },
-  ]
+  const text = '<p>Hello</p><script>alert(1)</script>'
+  const button = { label: 'Look', href: '/collections/wear' }
   await put(app, 'home', { heading: 'Tom & <Jerry>', text, button, collections: ['wear', 'empty', 'light'] })
   const home = await page(app, '/')
   expect(home).toContain('<h1>Tom &amp; &lt;Jerry&gt;</h1>')

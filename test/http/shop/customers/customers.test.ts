@@ -60,7 +60,8 @@ test('a whole address finds its customer alone', async () => {
 
 test('a note on a customer outlasts an earlier order that is deleted as spam', async () => {
   const app = await mailingShop()
-  const [spam, id] = [await orderAs(app, contact.email), await orderAs(app, contact.email)]
+  const spam = await orderAs(app, contact.email)
+  const id = await orderAs(app, contact.email)
   await app.node.orders.change(id, { to: 'paid', reference: 'a' })
   await (await AdminClient.at(app)).post(`/admin/customers/${spam}/notes`, { text: 'Regular', key: 'k' })
   expect(app.host.stores.shop.notes.list(id)).toMatchObject([{ text: 'Regular' }])
@@ -124,7 +125,8 @@ describe('an account', () => {
 
   test('has the guests’ orders of its address only while that is verified', async () => {
     const app = await mailingShop()
-    const [id, foreign] = [await orderAs(app, 'ADA@example.org'), await orderAs(app, 'bob@example.org')]
+    const id = await orderAs(app, 'ADA@example.org')
+    const foreign = await orderAs(app, 'bob@example.org')
     const token = await register(app, contact.email)
     const open = async (order: string, as = token) =>
       (await fetchFrom(app, `/api/orders/${order}`, { token: as })).status

@@ -5,7 +5,8 @@ import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
 import { type Fields, openAdmin, listErrors } from '../quotes/clients.ts'
 
 describe('a discount code', () => {
-  const [add, path] = ['/admin/discounts/new', '/admin/discounts/SPRING']
+  const add = '/admin/discounts/new'
+  const path = '/admin/discounts/SPRING'
 
   test('is valid through its last day in the shop’s time zone, also when the clocks change', async () => {
     const { app, clerk, fill, open } = await openAdmin()

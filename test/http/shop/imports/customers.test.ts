@@ -123,7 +123,8 @@ test('older files of Shopify and those of WooCommerce are read, and a retry resu
 
 test('a catalog editor can neither import customers nor confirm a manager’s preview', async () => {
   const { app } = await startImportingShop()
-  const [{ client: editor }, owner] = [await hire(app, 'Cat', 'catalog'), await AdminClient.at(app)]
+  const { client: editor } = await hire(app, 'Cat', 'catalog')
+  const owner = await AdminClient.at(app)
   const waitForEnd = async (href: string | null): Promise<string> => {
     await expect.poll(async () => (await owner.get(href!)).text).toMatch(/data-state="(done|failed)"/)
     return (await owner.get(href!)).text

@@ -90,7 +90,8 @@ test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s u
 
 test('shoppers read their own documents, and no others', async () => {
   const { app, get } = await setUp()
-  const [own, other] = [await buyLamps(app), await buyLamps(app)]
+  const own = await buyLamps(app)
+  const other = await buyLamps(app)
   const path = `/api/orders/${own.id}/invoices`
   expect((await get(path, own.token)).json['items']).toMatchObject([{ number: 'INV-000001', buyer }])
   expect((await get(`${path}/INV-000001`, own.token)).status).toBe(200)

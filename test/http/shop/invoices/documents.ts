@@ -198,7 +198,8 @@ export function issueInvoice(): Invoice {
 
 /** Returns what the PDF thread needs for an invoice. */
 export function toPdfRequest(changes: Partial<Invoice> = {}): PdfRequest {
-  const [invoice, i18n] = [{ ...issueInvoice(), ...changes }, new I18n('en', () => 2)]
+  const invoice = { ...issueInvoice(), ...changes }
+  const i18n = new I18n('en', () => 2)
   const sheet = toSheet(i18n, invoice)
   const content = {
     sheet,

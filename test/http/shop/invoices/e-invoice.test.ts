@@ -133,7 +133,8 @@ describe('the XML', () => {
 test('an unpaid invoice is due at its order’s deadline, or else after the seller’s term', async () => {
   const { app } = await stockedShop()
   await configure(app, { seller: { ...seller, paymentTermDays: 30 } })
-  const [early, shipped] = [await buyLamps(app, { isPaid: false }), await buyLamps(app, { isPaid: false })]
+  const early = await buyLamps(app, { isPaid: false })
+  const shipped = await buyLamps(app, { isPaid: false })
   await app.node.orders.issueInvoice(early.id, 'Souk')
   await app.node.orders.change(shipped.id, { to: 'shipped' })
   await buyLamps(app)
@@ -170,7 +171,8 @@ test.runIf(rules)(
   async () => {
     const { app } = await startShop()
     const directory = process.env['SOUK_E_INVOICE_OUT'] ?? temporaryDirectory()
-    const [all, french] = [join(directory, 'all'), join(directory, 'french')]
+    const all = join(directory, 'all')
+    const french = join(directory, 'french')
     for (const folder of [all, french]) mkdirSync(folder, { recursive: true })
     const seed = Number(process.env['SOUK_E_INVOICE_SEED'] ?? 1)
     for (const [index, invoice] of [reassignment, ...issueRandomDocuments(100, seed)].entries()) {

@@ -9,7 +9,8 @@ const page = '/admin/checkout/invoice-numbers'
 test('the form and the API set the numbers, and refuse unsafe prefixes and gaps alike', async () => {
   const { app } = await stockedShop()
   await configure(app)
-  const [clerk, call] = [await AdminClient.at(app), createClient(app, '')]
+  const clerk = await AdminClient.at(app)
+  const call = createClient(app, '')
   const fill = async (fields: object) =>
     await clerk.post(page, { ...readFields(await clerk.get(page)), ...fields })
   const put = async (invoices: object) =>

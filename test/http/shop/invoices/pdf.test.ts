@@ -57,7 +57,8 @@ test('only the order’s shopper gets its PDF, and only so often', scale, async 
   const { app } = await stockedShop({ http: { budgets } })
   await configure(app)
   await setBrand(app, { logo: { type: 'image/png', base64: 'AAAA' } })
-  const [own, other] = [await buyLamps(app), await buyLamps(app)]
+  const own = await buyLamps(app)
+  const other = await buyLamps(app)
   for (const prefix of ['', '/api'])
     for (const id of [own.id, other.id])
       expect((await fetchFrom(app, `${prefix}/orders/${id}/invoices/INV-000001/pdf`, other)).status).toBe(404)
@@ -76,7 +77,8 @@ test('the downloads of one order are limited, from however many addresses', asyn
   stubPdfs()
   const { app } = await stockedShop({ http: { budgets: { documents: computeBudgets(1e6).documents } } })
   await configure(app)
-  const [own, other] = [await buyLamps(app), await buyLamps(app)]
+  const own = await buyLamps(app)
+  const other = await buyLamps(app)
   const get = async ({ id, token }: typeof own, number: string) =>
     (await fetchFrom(app, `/api/orders/${id}/invoices/${number}/pdf`, { token })).status
   for (let count = 0; count < 10; count += 1) expect(await get(own, 'INV-000001')).toBe(200)

@@ -42,7 +42,8 @@ test('after a correction, the order’s page offers a new invoice, and a double 
 test('credit notes and invoices of canceled orders or erased customers are not issued anew', async () => {
   const { app } = await stockedShop()
   await configure(app)
-  const [canceled, erased] = [await buyLamps(app), await buyLamps(app)]
+  const canceled = await buyLamps(app)
+  const erased = await buyLamps(app)
   await app.node.orders.change(canceled.id, { to: 'cancelled' })
   await app.node.orders.change(erased.id, { to: 'shipped' })
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: buyerContact.email } })

@@ -31,7 +31,8 @@ test('a German invoice and its credit note state what § 14 UStG asks for, and n
   await returnLamp(app, id)
   const read = async () => readDocuments(await clerk.get(`/admin/orders/${id}/invoice`))
   const readApi = async () => (await fetchFrom(app, '/api/admin/invoices/export', { headers: asAdmin })).text
-  const [documents, exported] = [await read(), await readApi()]
+  const documents = await read()
+  const exported = await readApi()
   for (const fact of [
     'Basar GmbH Marktstraße 1 10115 Berlin USt-IdNr.: DE123456789',
     'Erika Mustermann Heidestraße 17 51147 Köln Rechnungsnummer INV-000001 Rechnungsdatum 1. Januar 2026',
@@ -132,11 +133,9 @@ test('the lookup asks for the street of an address without a postal code', async
 test('viewing issues nothing; printing issues what is missing, except for canceled orders', async () => {
   const { app, clerk } = await setUp()
   await setBrand(app, { name: 'Kiln', footer: { text: '1 Bazaar Street', links: [] } })
-  const [first, second, canceled] = [
-    await buyLamps(app),
-    await buyLamps(app),
-    await buyLamps(app, { isPaid: false }),
-  ]
+  const first = await buyLamps(app)
+  const second = await buyLamps(app)
+  const canceled = await buyLamps(app, { isPaid: false })
   await app.node.orders.change(canceled.id, { to: 'cancelled' })
   for (const end of ['', '/invoice'])
     expect((await clerk.get(`/admin/orders/${first.id}${end}`)).text).toContain('Issue invoice')

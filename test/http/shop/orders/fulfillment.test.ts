@@ -105,7 +105,8 @@ describe('what needs no shipping', () => {
   test('is not in the parcel of a mixed order, which completes if its goods are refunded', async () => {
     const app = await mailingShop()
     await addCourse(app)
-    const [sent, emptied] = [await order(app, 'COURSE', 'LAMP'), await order(app, 'COURSE', 'LAMP')]
+    const sent = await order(app, 'COURSE', 'LAMP')
+    const emptied = await order(app, 'COURSE', 'LAMP')
     for (const id of [sent, emptied]) expect((await pay(app, id)).status).toBe('paid')
     await app.node.orders.change(sent, { to: 'shipped' })
     const slip = await (await AdminClient.at(app)).get(`/admin/orders/${sent}/slip`)

@@ -57,7 +57,8 @@ test('the payments of an order have a limit', async () => {
 test('reports survive the orders that release 1.0.0-rc.1 has accepted', async () => {
   const app = await mailingShop()
   const { node, host } = app
-  const [{ id }, other] = [await order(app), await order(app)]
+  const { id } = await order(app)
+  const other = await order(app)
   for (const one of [id, other.id]) {
     host.stores.shop.transaction(({ orders }) => {
       const { quote: _quote, ...small } = orders.get(one)!

@@ -97,7 +97,8 @@ test('the preview lets staff choose the columns, without another upload', async 
 
 test('the forms start with the carrier of the last parcel', async () => {
   const app = await mailingShop()
-  const [first, second] = [await order(app, onDelivery), await order(app, onDelivery)]
+  const first = await order(app, onDelivery)
+  const second = await order(app, onDelivery)
   await app.node.orders.change(first.id, { to: 'shipped', shipment: { carrier: 'Hermes' } })
   const clerk = await AdminClient.at(app)
   for (const { text } of [

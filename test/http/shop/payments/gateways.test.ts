@@ -15,7 +15,8 @@ const withPage = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.e
 
 /** Starts a shop with Stripe and PayPal, and a shopper at its checkout. */
 async function start({ gateways = [], ...options }: ShopOptions = {}) {
-  const [stripe, paypal] = [new StripeConnection(), connectPayPal()]
+  const stripe = new StripeConnection()
+  const paypal = connectPayPal()
   await stripe.gateway.load()
   const { app } = await stockedShop({
     ...options,

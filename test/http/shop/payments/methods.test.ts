@@ -194,7 +194,8 @@ describe('the store API', () => {
 
   test('rejects a method that is not offered, but not a retry', async () => {
     const app = await openShop()
-    const [chosen, unnamed] = [await prepareOrder(app), await prepareOrder(app)]
+    const chosen = await prepareOrder(app)
+    const unnamed = await prepareOrder(app)
     expect((await chosen('online')).json).toMatchObject({ status: 400, errors: [{ path: 'paymentMethod' }] })
     const placed = [(await chosen('on-delivery')).json, (await unnamed()).json]
     expect((await chosen('bank-transfer')).json['type']).toBe('/problems/key-reused')
@@ -212,7 +213,8 @@ describe('the admin', () => {
     const { app } = await stockedShop()
     await order(app)
     await put(app, { bankTransfer, onDelivery })
-    const [transfer, cash] = [await order(app, 'bank-transfer'), await order(app, 'on-delivery')]
+    const transfer = await order(app, 'bank-transfer')
+    const cash = await order(app, 'on-delivery')
     await put(app, {})
     expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001', 'S-000003'])
     expect(await listNumbers(app, 'awaiting-payment')).toEqual(['S-000002'])

@@ -62,7 +62,8 @@ describe('the general settings', () => {
 })
 
 describe('a shipping rate', () => {
-  const [list, add] = ['/admin/shipping', '/admin/shipping/new']
+  const list = '/admin/shipping'
+  const add = '/admin/shipping/new'
   const standard = { name: 'Standard', price: '4,90', 'country.DE': 'on' }
 
   test('is added for the EU or all other countries, and an untouched form changes nothing', async () => {

@@ -170,7 +170,8 @@ describe('a table from WooCommerce', () => {
     const form = new FormData()
     form.set('file', new File([lines.join('\n')], 'tax_rates.csv'))
     const encoded = new Response(form)
-    const [type, body] = [encoded.headers.get('content-type')!, await encoded.text()]
+    const type = encoded.headers.get('content-type')!
+    const body = await encoded.text()
     expect(body.length).toBeGreaterThan(jsonSizeBytesMax)
     const { status } = await fetchFrom(app, '/admin/tax/import', { headers: clerk.headers(), type, body })
     expect(status).toBe(303)

@@ -249,7 +249,8 @@ test('files of redirects import like their dry runs, and an export imports again
 
 test('broken links are summed over the cluster, without noise and personal data, until fixed', async () => {
   const { apps, app } = await stockedShop({ nodes: 2 })
-  const [{ visit, add, send }, other] = [createMover(app), createMover(apps[1]!)]
+  const { visit, add, send } = createMover(app)
+  const other = createMover(apps[1]!)
   const version = app.host.stores.shop.applied().index
   await visit('/blogs/News/?email=ada@example.org', '192.0.2.1')
   await other.visit('/blogs/news', '192.0.2.2')

@@ -19,7 +19,8 @@ import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
 test('the pages, e-mails and exports of orders with random histories have no gaps', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders, feed } = app.node
-  const [admin, random] = [await AdminClient.at(app), seededRandom(seed)]
+  const admin = await AdminClient.at(app)
+  const random = seededRandom(seed)
   const variants = ['LAMP', 'SHIRT-S'].map((sku) => catalog.variantsBySku(sku as Sku, 1)[0]!.id)
   const range = { variants, codes: [] }
   const texts: string[] = []

@@ -8,7 +8,8 @@ import { createKey, hire, invite, staffPath } from '../../staff.ts'
 const listKeys = (app: TestNode): string[] => app.node.apiKeys.list().map(({ name }) => name)
 const openLink = async (app: TestNode, { token }: { token: string }) =>
   (await new AdminClient(app).post('/admin/new-password', { token, password: 'short' })).status
-const [open, gone] = [400, 410]
+const open = 400
+const gone = 410
 
 async function startWithChain() {
   const { app } = await startShop()
@@ -63,7 +64,8 @@ test('a request that overlaps its key’s revocation leaves nothing', async () =
 
 test('an owner’s operator keys end with them, unless another owner took them over', async () => {
   const { app } = await startShop()
-  const [ada, bo] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
+  const ada = await hire(app, 'Ada', 'owner')
+  const bo = await hire(app, 'Bo', 'owner')
   for (const [name, role] of Object.entries({ spare: 'operator', deploy: 'operator', till: 'packer' }))
     await bo.client.post('/admin/keys', { name, role, key: name })
   await ada.client.post('/admin/keys/deploy/adopt', {})
@@ -78,7 +80,8 @@ test('an owner’s operator keys end with them, unless another owner took them o
 
 test('resetting an owner’s login ends their operator keys and invitations', async () => {
   const { app } = await startShop()
-  const [ada, bo] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
+  const ada = await hire(app, 'Ada', 'owner')
+  const bo = await hire(app, 'Bo', 'owner')
   await bo.client.post('/admin/keys', { name: 'till', role: 'packer', key: 'till' })
   const { text } = await bo.client.post('/admin/keys', { name: 'spare', role: 'operator', key: 'spare' })
   const headers = { authorization: `Bearer ${/souk_[\w-]{20,}/.exec(text)?.[0]}` }
@@ -92,7 +95,8 @@ test('resetting an owner’s login ends their operator keys and invitations', as
 
 test('a new admin token ends the invitations of the old one, and leaves its keys', async () => {
   const { app } = await startShop()
-  const [invited, headers] = [await invite(app, 'Eve', 'owner'), await createKey(app, 'erp')]
+  const invited = await invite(app, 'Eve', 'owner')
+  const headers = await createKey(app, 'erp')
   app.app.setAdminToken('another-token-of-the-administrator')
   expect(await openLink(app, invited)).toBe(gone)
   expect((await fetchFrom(app, staffPath, { headers })).status).toBe(200)

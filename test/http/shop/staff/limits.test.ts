@@ -17,7 +17,8 @@ const otherBank = { 'pay.transferText': 'Please pay to Other Bank.' }
 
 test('only an owner changes the texts about payment', async () => {
   const { app } = await startPricedShop()
-  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  const manager = await createKey(app, 'manager')
+  const owner = await createKey(app, 'operator')
   const body = new Uint8Array(
     zipSync({ 'theme.json': strToU8('{}'), 'texts.json': strToU8(JSON.stringify(otherBank)) }),
   )
@@ -46,7 +47,8 @@ test('only an owner changes the texts about payment', async () => {
 
 test('a manager can’t publish a draft that takes back an owner’s text about payment', async () => {
   const { app } = await startPricedShop()
-  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  const manager = await createKey(app, 'manager')
+  const owner = await createKey(app, 'operator')
   await manager('admin/theme/draft', { method: 'PATCH', json: { texts: { 'frame.cart': 'Bag' } } })
   await owner('admin/shop', { method: 'PUT', json: { texts: otherBank } })
   expect((await manager('admin/theme/publish', { method: 'POST' })).status).toBe(403)
@@ -54,7 +56,8 @@ test('a manager can’t publish a draft that takes back an owner’s text about 
 
 test('only an owner writes the note on invoices', async () => {
   const { app } = await startPricedShop()
-  const [manager, owner] = [await createKey(app, 'manager'), await createKey(app, 'operator')]
+  const manager = await createKey(app, 'manager')
+  const owner = await createKey(app, 'operator')
   const put = (name: string, note: string): TestRequest => ({
     method: 'PUT',
     json: { country: 'US', seller: { name, address: '1 Main Street', note } },
@@ -66,7 +69,8 @@ test('only an owner writes the note on invoices', async () => {
 
 test('a packer reads no discount code', async () => {
   const { app, id, read } = await startPricedShop()
-  const [packer, { client }] = [await createKey(app, 'packer'), await hire(app, 'Pat', 'packer')]
+  const packer = await createKey(app, 'packer')
+  const { client } = await hire(app, 'Pat', 'packer')
   expect((await read())['discountCode']).toBe('TEN')
   const responses = {
     list: await packer('admin/orders'),

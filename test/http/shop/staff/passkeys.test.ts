@@ -92,7 +92,8 @@ test('with a passkey, no password, reset by e-mail or other person’s passkey i
 
 test('an owner with a passkey can require one, and people without one can then only add one', async () => {
   const { app } = await startShop({ http })
-  const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
+  const ada = await hire(app, 'Ada', 'owner')
+  const pat = await hire(app, 'Pat', 'packer')
   const earlierLink = await requestReset(app, 'Pat')
   const require = async () => (await ada.client.post('/admin/staff/passkeys', { required: 'true' })).status
   expect(await require()).toBe(409)

@@ -67,7 +67,8 @@ test('an invitation works once, until renewed, revoked or expired, or its invite
     (await new AdminClient(app).post('/admin/new-password', { token: used.token, password: given })).status
   const statuses = await Promise.all([accept(password), accept('the password of a thief')])
   expect(statuses.filter((status) => status === 303)).toHaveLength(1)
-  const [renewed, revoked] = [await invite(app, 'Bo', 'packer'), await invite(app, 'Cy', 'packer')]
+  const renewed = await invite(app, 'Bo', 'packer')
+  const revoked = await invite(app, 'Cy', 'packer')
   const fresh = readToken((await call(app, 'POST', `/${renewed.id}/reset`, {})).text)
   await call(app, 'DELETE', `/${revoked.id}`)
   const leaver = await hire(app, 'Di', 'owner')
@@ -97,7 +98,8 @@ test('a role change, a logout and a removal reach every node', async () => {
   expect((await client.get('/admin')).headers.get('location')).toContain('/admin/orders?open=to-ship')
 
   const { client: other } = await logIn(app, 'Pat')
-  const [copied, kept] = [other.headers(), client.headers()]
+  const copied = other.headers()
+  const kept = client.headers()
   const open = (headers: typeof kept) => async (at: TestNode) =>
     (await fetchFrom(at, '/admin/stock', { headers })).status
   await other.post('/admin/logout', {})
@@ -168,7 +170,8 @@ test('the last owner stays, also if two leave at once, and a key that expires gi
 
 test('owners are told about the keys of a removed person', async () => {
   const { app } = await startShop()
-  const [ada, bo] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
+  const ada = await hire(app, 'Ada', 'owner')
+  const bo = await hire(app, 'Bo', 'owner')
   await bo.client.post('/admin/keys', { name: 'till', role: 'packer', key: 'k' })
   expect((await ada.client.get('/admin')).text).not.toContain('A former owner')
   await ada.client.post(`/admin/staff/${bo.id}/delete`, {})
@@ -178,7 +181,8 @@ test('owners are told about the keys of a removed person', async () => {
 
 test('a restore ends sessions and links, and only owners log in until one confirms the list', async () => {
   const { app: lost } = await startShop()
-  const [ada, pat] = [await hire(lost, 'Ada', 'owner'), await hire(lost, 'Pat', 'packer')]
+  const ada = await hire(lost, 'Ada', 'owner')
+  const pat = await hire(lost, 'Pat', 'packer')
   const { token } = await invite(lost, 'Bo', 'owner')
   const asKey = await createKey(lost, 'erp')
   const cluster = await restoredCluster(await takeBackup(lost.host), { nodes: 1 })

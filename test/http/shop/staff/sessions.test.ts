@@ -41,7 +41,8 @@ async function listEntries(app: TestNode, type: string) {
 test('a session ends when idle, by role, and its use at one node counts at all', async () => {
   const { app, apps } = await startShop({ nodes: 2 })
   const other = apps[1]!
-  const [owner, packer] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
+  const owner = await hire(app, 'Ada', 'owner')
+  const packer = await hire(app, 'Pat', 'packer')
   const pass = (ms: number) => apps.forEach((at) => skip(at, ms))
   await vi.waitFor(() => expect(other.node.sessionUses.list()).toHaveLength(2), waitMs)
   const usesAtLogin = other.node.sessionUses.list()
@@ -75,16 +76,16 @@ test('a page that polls keeps no session alive', async () => {
 
 test('people list and end their own sessions, and owners everybody’s', async () => {
   const { app } = await startShop()
-  const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
-  const [{ client: phone }, operator] = [await logIn(app, 'Pat'), await AdminClient.at(app)]
+  const ada = await hire(app, 'Ada', 'owner')
+  const pat = await hire(app, 'Pat', 'packer')
+  const { client: phone } = await logIn(app, 'Pat')
+  const operator = await AdminClient.at(app)
   // None of them has opened a page yet.
   await vi.waitFor(() => expect(app.node.sessionUses.list()).toHaveLength(4), waitMs)
   const listIds = async (client: AdminClient, path: string) =>
     [...(await client.get(path)).text.matchAll(/name="id" value="([\w-]{36})"/g)].map(([, id]) => id!)
-  const [own, all] = [
-    await listIds(pat.client, '/admin/profile'),
-    await listIds(operator, '/admin/staff/sessions'),
-  ]
+  const own = await listIds(pat.client, '/admin/profile')
+  const all = await listIds(operator, '/admin/staff/sessions')
   expect(own).toHaveLength(1)
   expect(all).toHaveLength(3)
   const foreign = app.node.sessionUses.list().find(({ claims }) => claims.includes(ada.id))!
@@ -99,7 +100,8 @@ test('people list and end their own sessions, and owners everybody’s', async (
 test('every sensitive page asks an old login to confirm, and the typed form then takes effect', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
-  const [stolen, operator] = [client.headers(), await AdminClient.at(app)]
+  const stolen = client.headers()
+  const operator = await AdminClient.at(app)
   skip(app, freshLoginMs)
   const pages = features
     .flatMap(({ routes }) => routes)
@@ -170,9 +172,11 @@ test('the login page says that a form without a session was not saved', async ()
 
 test('whoever has a passkey confirms with it, and required passkeys keep keys out of the pages', async () => {
   const { app } = await startShop({ http: { publicUrl: SoftwarePasskey.origin } })
-  const [{ client }, passkey] = [await hire(app, 'Ada', 'owner'), new SoftwarePasskey()]
+  const { client } = await hire(app, 'Ada', 'owner')
+  const passkey = new SoftwarePasskey()
   await passkey.enroll(client)
-  const [headers, byKey] = [await createKey(app, 'erp'), new AdminClient(app)]
+  const headers = await createKey(app, 'erp')
+  const byKey = new AdminClient(app)
   const token = headers.authorization.slice('Bearer '.length)
   await byKey.post('/admin/login', { token })
   skip(app, freshLoginMs)

@@ -47,10 +47,8 @@ test('another shop imports an export, with its images and fonts, into its draft'
   expect((await importArchive(app, bytes)).json).toEqual(json)
   expect(await page(app)).not.toContain('Welcome')
   await publishTheme(app)
-  const [theirs, ours] = [
-    JSON.stringify(await read(source, 'theme')),
-    JSON.stringify(await read(app, 'theme')),
-  ]
+  const theirs = JSON.stringify(await read(source, 'theme'))
+  const ours = JSON.stringify(await read(app, 'theme'))
   const [image] = findImageNames(ours)
   expect(JSON.parse(ours)).toEqual(JSON.parse(theirs.replaceAll(findImageNames(theirs)[0]!, image!)))
   expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)

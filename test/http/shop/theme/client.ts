@@ -28,10 +28,8 @@ export async function publishTheme(app: TestNode, fields: object = {}): Promise<
 
 /** Returns the fields of a theme that uses every part, for a shop with `stock` and the collection `picks`. */
 export function createFullTheme(src: string) {
-  const [image, button] = [
-    { src, alt: 'A kiln' },
-    { label: 'Look', href: '/products' },
-  ]
+  const image = { src, alt: 'A kiln' }
+  const button = { label: 'Look', href: '/products' }
   const picks = { label: 'Picks', href: '/collections/picks' }
   return {
     announcement: { text: 'Free shipping', href: '/products' },

@@ -26,7 +26,8 @@ function cutLinks(cluster: SimulatedCluster, links: string, mode: 'drop' | 'reje
 }
 
 async function expectOrderPlaced(cluster: SimulatedCluster, via: string, home: string): Promise<void> {
-  const [user, host] = [cluster.findGuestWithServerSet(home), cluster.host(via)]
+  const user = cluster.findGuestWithServerSet(home)
+  const host = cluster.host(via)
   await cluster.add(user, host)
   const { order } = await cluster.run(host.api.orders.place(user, { key: 'k', hash: '*' }))
   expect(order.status).toBe('placed')
@@ -77,7 +78,8 @@ test.each([
 
 test('another member takes over when the relay dies, and a restarted node finds a relay too', async () => {
   const cluster = await startFive()
-  const [primary, far] = [cluster.host('n1'), cluster.host('n4')]
+  const primary = cluster.host('n1')
+  const far = cluster.host('n4')
   cutLinks(cluster, 'n1-n4')
   await waitForSentences(cluster, ['The link between n1 and n4 is cut.'])
   const circuit = cluster.network

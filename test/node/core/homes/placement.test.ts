@@ -92,7 +92,8 @@ describe('the least loaded member', () => {
     ] as const)
       for (let from = 0; from < 400; from += 7)
         for (let to = 0; to < 400; to += 5) {
-          const [before, after] = [load(from, 0, capacityFrom), load(to, 0, capacityTo)]
+          const before = load(from, 0, capacityFrom)
+          const after = load(to, 0, capacityTo)
           if (!shouldContinueRebalancing(before, after) && !shouldStartRebalancing(before, after)) continue
           const back = [load(to + 1, 0, capacityTo), load(from - 1, 0, capacityFrom)] as const
           if (shouldStartRebalancing(...back) || shouldContinueRebalancing(...back))
@@ -105,12 +106,15 @@ describe('the least loaded member', () => {
 /** Compares the server sets of 6,000 users before and after a join. */
 test('a new member takes its fair share of slots, and no other slot changes', { tags: 'scale' }, () => {
   for (const count of [3, 5, 10, 25]) {
-    const [before, after] = [members(count), members(count + 1)]
+    const before = members(count)
+    const after = members(count + 1)
     const newcomer = `member${count + 1}`
     const size = 3
-    let [taken, others] = [0, 0]
+    let taken = 0
+    let others = 0
     for (let number = 0; number < 6_000; number += 1) {
-      const [old, now] = [serverSet(user(number), before, size), serverSet(user(number), after, size)]
+      const old = serverSet(user(number), before, size)
+      const now = serverSet(user(number), after, size)
       if ((now as string[]).includes(newcomer)) taken += 1
       others += now.filter((member) => member !== newcomer && !old.includes(member)).length
     }

@@ -99,7 +99,8 @@ test('a message is sent in a single write', async () => {
 
 test('messages of successive event loop iterations share a write', async () => {
   const clock = { ...systemClock(), monotonicMs: () => 0 }
-  const [one, other] = [await fixture.node({ clock }), await fixture.node({ clock })]
+  const one = await fixture.node({ clock })
+  const other = await fixture.node({ clock })
   one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
   await fixture.until(
     () => [one, other].every(({ transport }) => transport.connected().length === 1),

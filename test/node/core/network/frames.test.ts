@@ -78,7 +78,8 @@ describe('frames', () => {
 describe('the handshake', () => {
   const key = (byte: number): string => `${byte}:${Buffer.alloc(32, byte).toString('base64')}`
   const keyring = new Keyring(key(7))
-  const [one, other] = [parseMemberId('one'), parseMemberId('other')]
+  const one = parseMemberId('one')
+  const other = parseMemberId('other')
   const proof = makeProof(keyring, one, other)
 
   test('a proof is valid only for its two peers and its direction', () => {

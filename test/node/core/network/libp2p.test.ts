@@ -96,7 +96,8 @@ describe('secrets', () => {
   })
 
   test('nodes with one key in common connect, whatever its position in the file', async () => {
-    const [old, next] = [secret(), secret()]
+    const old = secret()
+    const next = secret()
     const before = await fixture.node({ secret: old })
     const first = await fixture.node({ secret: `${next}\n${old}` })
     const last = await fixture.node({ secret: `${old}\n${next}` })

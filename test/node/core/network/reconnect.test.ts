@@ -7,7 +7,8 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 import { collectingLogger } from './transport-fixture.ts'
 
-const [low, high] = [parseMemberId('aaa'), parseMemberId('bbb')]
+const low = parseMemberId('aaa')
+const high = parseMemberId('bbb')
 
 function setUp(selfId: MemberId): {
   scheduler: Scheduler

@@ -87,7 +87,8 @@ test('a direct link that recovers is used at once, so the relay may fail', async
 
 test('a member sending on its other connection needs no ping, which would wait behind its data', async () => {
   const fixture = new SimulatedFixture(1)
-  const [sender, receiver] = [await fixture.node(), await fixture.node()]
+  const sender = await fixture.node()
+  const receiver = await fixture.node()
   await fixture.settle(
     Promise.all([sender.transport.dial(receiver.p2p, 1_000), receiver.transport.dial(sender.p2p, 1_000)]),
   )

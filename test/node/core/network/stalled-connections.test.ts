@@ -73,7 +73,8 @@ test.for([
   const fixture = new Libp2pFixture()
   onTestFinished(() => fixture.close())
   const start = () => fixture.node({ clock: createClockWithoutTimeouts() })
-  const [one, other] = [await start(), await start()]
+  const one = await start()
+  const other = await start()
   const [working, stalled] = (await connectTwice(fixture, one, other)) as [Proxied, Proxied]
 
   for (const end of stalledEnds) stalled[end].unpipe().resume()

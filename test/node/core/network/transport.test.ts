@@ -339,7 +339,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('a removed member is disconnected; it may dial in to send requests, but is not a peer', async () => {
     // Only one side dials, because a second, pending connection would look like a reconnect.
-    const [one, other] = [await fresh().node(), await fixture.node()]
+    const one = await fresh().node()
+    const other = await fixture.node()
     await fixture.settle(other.transport.dial(one.p2p, 3_000))
     await fixture.until(() => one.transport.connected().length === 1, 'they have met')
     one.handlers.respond = async () => ({ index: 1 })

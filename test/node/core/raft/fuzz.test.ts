@@ -19,7 +19,10 @@ const peerViolation = /Election Safety|Leader Completeness/
 
 function anyMessage(random: () => number): RaftMessage {
   const upTo = (most: number) => Math.floor(random() * (most + 1))
-  const [term, round, previousIndex, commitIndex] = [upTo(4), upTo(20), upTo(6), upTo(8)]
+  const term = upTo(4)
+  const round = upTo(20)
+  const previousIndex = upTo(6)
+  const commitIndex = upTo(8)
   const granted = random() < 0.5
   const previousTerm = Math.min(term, upTo(3))
   const entries = Array.from({ length: upTo(3) }, (_, place) => {

@@ -150,7 +150,9 @@ class Simulation {
 
   #sendSnapshot(from: ClusterNode, to: MemberId): void {
     const { log } = from.disk
-    const [index, term, config] = [log.snapshotIndex(), log.snapshotTerm(), log.snapshotConfig()]
+    const index = log.snapshotIndex()
+    const term = log.snapshotTerm()
+    const config = log.snapshotConfig()
     const isLost = this.#random() < this.#lossRate
     const sender = from.raft
     this.#at(5 + this.#random() * 200, () => {

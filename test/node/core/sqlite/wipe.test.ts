@@ -108,7 +108,8 @@ class Twins {
     const { size } = fstatSync(this.#descriptor)
     for (let offset = 1_024 * pageSizeBytes; offset < size; offset += pageSizeBytes) {
       readSync(this.#descriptor, header, 0, header.length, offset)
-      const [start, end] = [8 + 2 * header.readUInt16BE(3), header.readUInt16BE(5)]
+      const start = 8 + 2 * header.readUInt16BE(3)
+      const end = header.readUInt16BE(5)
       if ([10, 13].includes(header.readUInt8(0)) && end - start > 40)
         writeSync(this.#descriptor, '@gone.test', offset + start + 20)
     }

@@ -25,7 +25,9 @@ function defineRelease(level: number): Release {
   return { release: `${level}.0.0`, application: defineApplication({ featureLevel: level, modules }) }
 }
 
-const [first, second, third] = [defineRelease(1), defineRelease(2), defineRelease(3)]
+const first = defineRelease(1)
+const second = defineRelease(2)
+const third = defineRelease(3)
 
 /** Three voters and the non-voter n4. */
 class Fleet extends CounterCluster {

@@ -94,7 +94,8 @@ async function takeAround(
 test('an order between cart export and snapshot appears once; a later one alters no cart', async () => {
   const cluster = await stockedCluster(3)
   const [n1] = cluster.hosts as [Host]
-  const [early, late] = [cluster.guest(), cluster.guest()]
+  const early = cluster.guest()
+  const late = cluster.guest()
   for (const user of [early, late]) await cluster.add(user, n1, 2)
   const place = (user: UserId) => n1.api.orders.place(user, { key: 'k', hash: '*' })
   const file = await takeAround(cluster, n1, () => place(early))

@@ -52,7 +52,9 @@ test('--to ends at any order, in a segment and across full backups, and lists th
 
 test('a cart that was bought after the full backup is empty, even if it was edited in between', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 20_000 })
-  const [buyer, editor, returning] = [cluster.guest(), cluster.guest(), cluster.guest()]
+  const buyer = cluster.guest()
+  const editor = cluster.guest()
+  const returning = cluster.guest()
   await sell(cluster, email, returning)
   for (const user of [buyer, editor, returning]) await cluster.add(user, cluster.primary!)
   await cluster.poll('the carts are copied', () => listKeys(bucket, 'full').length === 2)
@@ -173,7 +175,8 @@ test.each(['nothing', 'the erasure list', 'the later log'])(
 test('an erased contact stays erased if its order was still open at that time', async () => {
   const { cluster, bucket } = await startShop(1)
   const { api } = cluster.primary!
-  const [shipped, open] = [await sell(cluster, email), await sellAndCopy(cluster, email)]
+  const shipped = await sell(cluster, email)
+  const open = await sellAndCopy(cluster, email)
   await cluster.run(api.orders.change(shipped.id, { to: 'shipped' }))
   await cluster.run(api.erasures.erase(email))
   await waitForCopy(cluster)
@@ -187,7 +190,8 @@ test('an erased contact stays erased if its order was still open at that time', 
 test('the newest restore is the shop, --to reaches each history, and the old ones expire', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
-  const [first, undone] = [await sellAndCopy(cluster), await sellAndCopy(cluster, email)]
+  const first = await sellAndCopy(cluster)
+  const undone = await sellAndCopy(cluster, email)
   const abandoned = await sellAndCopy(await bootFromBucket({ bucket }, 30_000))
   const current = await bootFromBucket({ bucket, everyMs: 20_000, keep: 3 }, 60_000, at(first))
   expect((await restore(bucket)).orders).toBe(1)

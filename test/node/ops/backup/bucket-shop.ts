@@ -86,7 +86,8 @@ export async function bootFromBucket(
   const cluster = newCluster({ nodes: 1, seed: Math.round(afterMs), backup })
   onTestFinished(() => cluster.close())
   await cluster.runFor(afterMs)
-  const [host, nowMs] = [cluster.host('n1'), wallStartMs + Math.round(afterMs)]
+  const host = cluster.host('n1')
+  const nowMs = wallStartMs + Math.round(afterMs)
   const { stores } = await restoreInMemory(backup.bucket, choice, {
     random: cluster.random,
     nowMs,

@@ -85,7 +85,8 @@ test('an idle shop writes nothing and stays healthy, across elections and restar
   await addPoster(cluster)
   await sell(cluster)
   await cluster.runFor(25_000)
-  const [writes, index] = [[...bucket.writes], cluster.primary!.parts.raftDriver.appliedIndex]
+  const writes = [...bucket.writes]
+  const index = cluster.primary!.parts.raftDriver.appliedIndex
   await cluster.makePrimary(cluster.hosts.find((host) => host !== cluster.primary)!)
   await cluster.runFor(30_000)
   for (const host of cluster.hosts) host.kill()

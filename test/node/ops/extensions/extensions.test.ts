@@ -158,7 +158,8 @@ test('without the extension, records and images replicate, and outlast 90 days a
   const { api, images, parts } = cluster.hosts[0]!
   const add = (seed: number) =>
     cluster.run(api.images.add([{ width: 8, height: 8, bytes: Buffer.alloc(9, seed) }]))
-  const [{ name }, unused] = [await add(1), await add(2)]
+  const { name } = await add(1)
+  const unused = await add(2)
   const post = { id: 'tea', cover: formatImageUrl({ name, width: 8, height: 8 }) }
   await cluster.run(api.records.write((batch) => batch.put(posts, post)))
   const joined = await cluster.join()

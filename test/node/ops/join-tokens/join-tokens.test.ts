@@ -21,7 +21,8 @@ test('every node accepts a token and records its uses, until it expires', async 
 
 test('a node that has missed a revocation does not accept the token', async () => {
   const cluster = await startCluster({ nodes: 3 })
-  const [primary, away] = [cluster.host('n1'), cluster.host('n3')]
+  const primary = cluster.host('n1')
+  const away = cluster.host('n3')
   await cluster.makePrimary(primary)
   const { id } = await cluster.run(away.api.joinTokens.create(dayMs))
   cluster.isolate(away)

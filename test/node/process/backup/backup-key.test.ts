@@ -26,7 +26,8 @@ import { needs, program } from '../../../harness/requirements.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
 import { sellAndCopy, startShop } from '../../ops/backup/bucket-shop.ts'
 
-const [key, otherKey] = [new BackupKey(await createBackupKey()), new BackupKey(await createBackupKey())]
+const key = new BackupKey(await createBackupKey())
+const otherKey = new BackupKey(await createBackupKey())
 const settings = {
   SOUK_PUBLIC_URL: 'https://shop.example',
   SOUK_BACKUP_TO: 's3://bucket/shop',

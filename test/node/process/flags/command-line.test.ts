@@ -4,7 +4,8 @@ import { parseCommandLine, toVariables } from '../../../../node/process/flags/co
 const flags = { 'disable-budgets': { help: '' } }
 
 test('an empty value turns a switch off, although its variable is set', () => {
-  const [args, environment] = [['--disable-budgets='], { SOUK_DISABLE_BUDGETS: '1' }]
+  const args = ['--disable-budgets=']
+  const environment = { SOUK_DISABLE_BUDGETS: '1' }
   expect(toVariables(flags, args, environment)).toEqual({ SOUK_DISABLE_BUDGETS: '' })
   expect(parseCommandLine({ flags, operands: [] }, args, environment).flags).toEqual({
     disableBudgets: false,

@@ -165,7 +165,8 @@ test(
   async () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-smtp-'))
     const files = makeCertificate(directory.path, 'localhost')
-    const [key, cert] = [readFileSync(files.key), readFileSync(files.certificate)]
+    const key = readFileSync(files.key)
+    const cert = readFileSync(files.certificate)
     const trusted = getCACertificates()
     setDefaultCACertificates([cert])
     onTestFinished(() => setDefaultCACertificates(trusted))

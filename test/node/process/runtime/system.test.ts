@@ -62,7 +62,8 @@ describe('coalesced timers', () => {
 
   test('share one system timer, and each can be canceled until it fires', () => {
     const clock = systemClock()
-    const [twice, never] = [vi.fn<() => void>(), vi.fn<() => void>()]
+    const twice = vi.fn<() => void>()
+    const never = vi.fn<() => void>()
     clock.timer(180, twice)
     clock.timer(190, () => cancel())
     const cancel = clock.timer(200, never)

@@ -233,7 +233,8 @@ describe('a guest’s cart', () => {
 
   test('is merged at registration and at login, unless it has expired', async () => {
     const { cluster, users, absorbs } = await absorbing()
-    const [first, second] = [cluster.guest(), cluster.guest()]
+    const first = cluster.guest()
+    const second = cluster.guest()
     const old = createGuestId(wallStartMs - 31 * dayMs, cluster.random.bytes(12))
     const { user } = await cluster.run(users.register({ email, password, guest: first }))
     await cluster.run(users.logIn({ email, password, guest: second }))
@@ -358,7 +359,8 @@ describe('logout', () => {
 describe('events', () => {
   test('reach the user’s listeners until they unsubscribe', async () => {
     const cluster = await startCluster({ nodes: 1 })
-    const [ada, bob] = [cluster.guest(), cluster.guest()]
+    const ada = cluster.guest()
+    const bob = cluster.guest()
     const { userEvents: events } = cluster.host('n1').parts
     const received: string[] = []
     const listener = (): void => void received.push('ada')

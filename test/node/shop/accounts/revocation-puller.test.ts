@@ -7,7 +7,8 @@ import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 test('an erasure is sent once, however many pages of logouts precede it', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const node = cluster.host('n1')
-  const [begin, end] = [1_000, 1_200]
+  const begin = 1_000
+  const end = 1_200
   node.stores.shop.transaction(({ accounts }) => {
     for (let index = begin; index < end; index += 1)
       accounts.appendRevoked({ index, tokens: [{ id: `token-${index}`, expiresAtMs: 1 }] })

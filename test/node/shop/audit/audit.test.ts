@@ -83,10 +83,8 @@ test('a search finds an entry behind many others, and pages end', async () => {
 })
 
 test('the objects of a list are compared by name, and a secret field has no values', () => {
-  const [first, second] = [
-    { name: 'DHL', price: 490, countries: ['DE'] },
-    { name: 'UPS', price: 900 },
-  ]
+  const first = { name: 'DHL', price: 490, countries: ['DE'] }
+  const second = { name: 'UPS', price: 900 }
   const before = { rates: [first, second], key: { secret: 'a' } }
   const after = { rates: [{ ...second, price: 950 }], key: { secret: 'b' } }
   expect(diffValues(before, after, ['key'])).toEqual([

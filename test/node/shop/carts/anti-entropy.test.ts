@@ -197,7 +197,8 @@ describe('members', () => {
       cluster.host('n1').loadPercent = 90
       await cluster.runFor(3_000)
       const { home } = await cluster.add(user, cluster.host('n2'))
-      const [away, other] = [cluster.host('n1'), cluster.host(home.name === 'n2' ? 'n3' : 'n2')]
+      const away = cluster.host('n1')
+      const other = cluster.host(home.name === 'n2' ? 'n3' : 'n2')
       await cluster.waitFor('all is delivered', settled)
       home.kill()
       expect(await cluster.findHome(user, other)).toBe(other)

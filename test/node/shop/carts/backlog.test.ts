@@ -15,7 +15,9 @@ test(
   async () => {
     const count = 1_200
     const cluster = await stockedCluster(3)
-    const [n1, n2, n3] = [cluster.host('n1'), cluster.host('n2'), cluster.host('n3')]
+    const n1 = cluster.host('n1')
+    const n2 = cluster.host('n2')
+    const n3 = cluster.host('n3')
     const first = cluster.guest()
     await cluster.add(first, n1)
     await cluster.waitFor('it is delivered', () => cluster.areCartsSettled())

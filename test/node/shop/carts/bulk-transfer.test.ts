@@ -78,7 +78,8 @@ test(
       for (const user of users)
         stores.local.assignments.put({ user, assignment, lastActiveAtMs: cluster.nowMs + 1e13 })
     for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
-    const [load, get] = [vi.spyOn(CartDocument, 'load'), vi.spyOn(CartStore.prototype, 'get')]
+    const load = vi.spyOn(CartDocument, 'load')
+    const get = vi.spyOn(CartStore.prototype, 'get')
     onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
     const joined = await cluster.join()
     await cluster.waitFor('the status shows the progress', () =>
@@ -207,7 +208,8 @@ test(
   async () => {
     const cluster = await stockedCluster(1)
     const first = cluster.host('n1')
-    const [changed, erased] = [cluster.guest(), cluster.account()]
+    const changed = cluster.guest()
+    const erased = cluster.account()
     for (const user of [changed, erased]) await cluster.add(user, first)
     await cluster.runFor(quietMs)
     const second = cluster.addHost()
@@ -256,7 +258,8 @@ test(
 test('a restart does not repeat the finished part of a hand-off', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(1, { nodeConfig: { cartSyncIntervalMs: 10 } })
   const users = await fill(cluster, 4_000)
-  const [first, second] = [cluster.host('n1'), cluster.addHost()]
+  const first = cluster.host('n1')
+  const second = cluster.addHost()
   second.start()
   delayCommits(second, 20)
   await cluster.waitFor('most have arrived', () => second.stores.local.carts.count() > 3_000)

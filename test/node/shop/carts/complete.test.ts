@@ -58,7 +58,8 @@ test('a change is reported incomplete if the home server learns of a successor m
 
 test('a new home server that missed a membership change doesn’t report its stale cart complete', async () => {
   cluster = await stockedCluster(3, { hasOwnVoters: true })
-  const [home, behind] = [cluster.host('n1'), cluster.host('n2')]
+  const home = cluster.host('n1')
+  const behind = cluster.host('n2')
   // As on a full disk.
   behind.parts.members.adopt = () => undefined
   const newcomer = await cluster.join()
@@ -94,7 +95,9 @@ test('a minority that missed a membership change does not report its stale cart 
 
 test('a cart is not complete while only removed members have its last change', async () => {
   cluster = await stockedCluster(5, { hasOwnVoters: true })
-  const [last, home, second] = [cluster.host('n1'), cluster.host('n4'), cluster.host('n5')]
+  const last = cluster.host('n1')
+  const home = cluster.host('n4')
+  const second = cluster.host('n5')
   const user = cluster.findGuestWithServerSet(home.name, second.name, last.name)
   await cluster.run(home.parts.homes.adopt(user, { epoch: 1, home: home.id }))
   // The removals need the network, so block only cart replication.

@@ -35,8 +35,11 @@ test('corrupt carts are restored from other replicas', async () => {
 
 test('one corrupt cart does not stop the replication of the others', async () => {
   const cluster = await newCluster()
-  const [damaged, other] = [cluster.findGuestWithServerSet('n1'), cluster.findGuestWithServerSet('n1')]
-  const [node, near, far] = [cluster.host('n1'), cluster.host('n2'), cluster.host('n3')]
+  const damaged = cluster.findGuestWithServerSet('n1')
+  const other = cluster.findGuestWithServerSet('n1')
+  const node = cluster.host('n1')
+  const near = cluster.host('n2')
+  const far = cluster.host('n3')
   for (const user of [damaged, other]) await cluster.add(user, node)
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   far.kill()

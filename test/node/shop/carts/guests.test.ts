@@ -39,7 +39,8 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
 
 test('a late change is merged from this member’s replica, not from the guest’s home server', async () => {
   const scheduler = new Scheduler()
-  const [guest, account] = ['g1-1' as UserId, 'a1' as UserId]
+  const guest = 'g1-1' as UserId
+  const account = 'a1' as UserId
   const late = Buffer.from('what the guest’s home lacks')
   const document = { forwardedTo: account, encode: () => late, intents: () => [] }
   const cart = { user: guest, hash: 'new', document }
@@ -78,7 +79,8 @@ const areAllMarked = (): boolean => countUnmarked().every((count) => count === 0
 const countMerges = (): number => cluster.sent.filter(({ request }) => request.kind === 'guest-merge').length
 
 async function logIn(): Promise<{ guest: UserId; account: UserId; home: Host }> {
-  const [guest, account] = [cluster.guest(), cluster.account()]
+  const guest = cluster.guest()
+  const account = cluster.account()
   const { home } = await cluster.add(guest, cluster.host('n1'))
   await cluster.run(home.parts.carts.mergeGuest(guest, account))
   return { guest, account, home }

@@ -98,7 +98,8 @@ describe('a batch of changes', () => {
   })
 
   test('the digest is independent of the order and history of changes', () => {
-    const [one, two] = [createStateMachine(), createStateMachine()]
+    const one = createStateMachine()
+    const two = createStateMachine()
     const options = [
       { name: 'Size', values: ['S', 'M'] },
       { name: 'Colour', values: ['red'] },

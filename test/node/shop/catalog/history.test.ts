@@ -153,7 +153,8 @@ describe('product diff', () => {
           ...rest,
           variants: variants.map(({ sku, amount }) => variant(sku, amount)),
         })
-        const [one, two] = [full(a), full(b)]
+        const one = full(a)
+        const two = full(b)
         expect(diffProducts(one, two).length > 0).toBe(JSON.stringify(one) !== JSON.stringify(two))
       }),
     )

@@ -70,7 +70,8 @@ describe('the prior price', () => {
   })
 
   test('reaches a node without the log, as does the history', () => {
-    const [{ machine, set }, { shop }] = [setUp(), createStateMachine()]
+    const { machine, set } = setUp()
+    const { shop } = createStateMachine()
     for (const patch of [prices(90), prices(100), prices(80, 100)]) {
       const { version } = set(0, patch)
       shop.transaction((tables) => applyVersion(tables, version!))
@@ -87,7 +88,8 @@ describe('the prior price', () => {
       fc.property(steps, (changes) => {
         const all: PriceHistory = []
         let history: PriceHistory = []
-        let [amount, now] = [1_000, 0]
+        let amount = 1_000
+        let now = 0
         for (const [rise, seconds] of changes) {
           all.push([(amount += rise), (now += seconds)])
           history = addPastPrice(history, amount, now)
@@ -185,7 +187,8 @@ describe('a scheduled sale', () => {
   })
 
   test('replaces a running sale, and is skipped if it has passed', () => {
-    const [running, passed] = [schedule(), schedule()]
+    const running = schedule()
+    const passed = schedule()
     running.set(1, prices(70, 100))
     running.set(3, {})
     expect(running.read()).toMatchObject(prices(80, 100))

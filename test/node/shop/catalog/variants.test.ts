@@ -93,7 +93,8 @@ describe('matching', () => {
       const found = matches.filter((match) => match !== undefined)
       expect(new Set(found).size).toBe(found.length)
       for (const [index, patch] of after.entries()) {
-        const [match, size] = [matches[index], getSize(patch)]
+        const match = matches[index]
+        const size = getSize(patch)
         const isSameSku = patch.sku !== null && match?.sku === patch.sku
         expect(match === undefined || getSize(match) === size || isSameSku).toBe(true)
         const same = variants.filter((one) => getSize(one) === size)
@@ -133,7 +134,8 @@ describe('ids', () => {
   })
 
   test('differ between shops, so that one can import the export of another', () => {
-    const [one, other] = [createStateMachine(), createStateMachine()]
+    const one = createStateMachine()
+    const other = createStateMachine()
     other.extraTimeMs = 1
     for (const shop of [one, other]) shop.change(clog(sized('A', 'S')))
     expect(
@@ -263,7 +265,8 @@ describe('storage', () => {
     const created = shop.change(clog({ ...sized('A', 'S'), title: 'Small' }, sized('', 'M')))
     const ids = readIds(shop)
     const deleted = shop.change(remove('clog'))
-    const [replica, copy] = [memoryStores().shop, memoryStores().shop]
+    const replica = memoryStores().shop
+    const copy = memoryStores().shop
     for (const { version } of [created, deleted])
       replica.transaction((tables) => applyVersion(tables, catalogVersionSchema.parse(version)))
     await copySnapshot(shop.shop, copy, 'catalog')

@@ -67,7 +67,8 @@ class PromotingShop extends LedgerShop {
       intent: intent({ id, ...fields, terms: { availabilityIndex: index, ...terms } }),
     })
     const { quote, reason, discountRefusal } = this.get(id)
-    const [code, discounts] = [quote?.discountCode?.code, quote?.lines.map(({ discount }) => discount)]
+    const code = quote?.discountCode?.code
+    const discounts = quote?.lines.map(({ discount }) => discount)
     return { id, code, discounts, refusal: discountRefusal?.reason ?? reason }
   }
 
@@ -117,7 +118,8 @@ describe('a limited code', () => {
 
   test('is one of a bounded number', () => {
     const shop = new PromotingShop()
-    const [{ discounts }, collections] = [shop.voter.shop, ['home']]
+    const { discounts } = shop.voter.shop
+    const collections = ['home']
     const fields = { ...discounts.get('TEN')!, collections }
     for (let count = 0; count < discountsWithCollectionsMax; count += 1)
       discounts.put({ ...fields, code: `C${count}` }, 1)

@@ -54,7 +54,8 @@ test(
   async () => {
     const cluster = await stockedCluster(4, { eligible: 3 })
     const { api } = cluster.host('n1')
-    const [linked, unlinked] = [cluster.guest(), cluster.guest()]
+    const linked = cluster.guest()
+    const unlinked = cluster.guest()
     const closed = [await buy(cluster, linked), await buy(cluster, unlinked, ' ADA@Example.test')]
     const { user } = await cluster.run(api.users.register({ email, password, guest: linked }))
     const open = await buy(cluster, user.id, email)
@@ -178,7 +179,8 @@ test('a restore repeats recorded erasures, but keeps the contact of orders open 
   const cluster = await stockedCluster(1)
   const host = cluster.host('n1')
   const user = cluster.account()
-  const [closed, open] = [await buy(cluster, user, email), await buy(cluster, user, email)]
+  const closed = await buy(cluster, user, email)
+  const open = await buy(cluster, user, email)
   await cluster.run(host.api.orders.change(closed, { to: 'shipped' }))
   const file = await cluster.run(takeBackup(host))
   const restored = await restoredCluster(file, { nodes: 1, erased: [closed, open] })

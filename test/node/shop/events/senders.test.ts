@@ -65,7 +65,8 @@ function interceptOnce(
 /** Places 36 orders whose e-mails take half a second each, and only start when all are placed. */
 async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openShop>>) {
   const start = Promise.withResolvers<void>()
-  const [running, peaks] = [new Map<string, number>(), new Map<string, number>()]
+  const running = new Map<string, number>()
+  const peaks = new Map<string, number>()
   for (const host of cluster.up)
     host.composeMail = async (event, audience) => {
       const { name, parts } = host

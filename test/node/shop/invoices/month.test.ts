@@ -242,11 +242,9 @@ test('a reissue stays in one month, also if the time zone has changed since the 
 
 test('paid and shipped orders without an invoice are found, as are held and withheld documents', () => {
   const voter = createShop()
-  const [invoiced, unpaid, shipped] = [
-    place(voter, 'DE'),
-    place(voter, 'DE'),
-    place(voter, 'DE', { seller: null }),
-  ]
+  const invoiced = place(voter, 'DE')
+  const unpaid = place(voter, 'DE')
+  const shipped = place(voter, 'DE', { seller: null })
   voter.run({ kind: 'order.invoice', order: invoiced, shopName: 'Souk' })
   for (const order of [invoiced, shipped]) voter.run({ kind: 'order.transition', order, to: 'shipped' })
   voter.shop.transaction(({ invoices, orders }) => {
@@ -297,7 +295,8 @@ test('a period is in the month of each of its instants, in every time zone', () 
     fc.constantFrom(...timeZones, ...Intl.supportedValuesOf('timeZone')),
     ([months, minutes, ms], timeZone) => {
       const issuedAt = new Date(Date.UTC(2026, months, 1, 0, minutes, 0, ms)).toISOString()
-      const [month, period] = [toMonth({ issuedAt, timeZone }), toPeriod(issuedAt)]
+      const month = toMonth({ issuedAt, timeZone })
+      const period = toPeriod(issuedAt)
       const { from, to } = getWidestRange(month)
       expect(toMonth({ issuedAt: period, timeZone })).toEqual(month)
       expect(from <= period && period < to).toBe(true)

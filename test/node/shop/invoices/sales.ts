@@ -17,7 +17,8 @@ export async function setInvoicing(
 
 /** Places an order of a new guest. */
 export async function place(cluster: SimulatedCluster): Promise<OrderId> {
-  const [host, guest] = [cluster.primary!, cluster.guest()]
+  const host = cluster.primary!
+  const guest = cluster.guest()
   await cluster.add(guest, host)
   return (await cluster.run(host.api.orders.place(guest, { key: 'k', hash: '*', contact: buyerContact })))
     .order.id

@@ -102,7 +102,8 @@ test('a refused recipient is listed, delays and repeats nothing else, and is res
   const { mailServer } = cluster.network
   mailServer.refuse = ({ to }) =>
     to === 'typo@sim.test' ? { failedAt: 'recipient', status: 550, text: `550 5.1.1 <${to}> unknown` } : null
-  const [bad, good] = [await order(cluster, 'typo@sim.test'), await order(cluster)]
+  const bad = await order(cluster, 'typo@sim.test')
+  const good = await order(cluster)
   await cluster.runFor(20_000)
   expect(mailServer.attempts).toBe(4)
   expect(JSON.stringify([await status(cluster), cluster.events])).not.toContain('typo@')
@@ -325,7 +326,8 @@ test('an e-mail whose document fails to render is retried, and delays no other',
     const documents = [{ filename: 'a.pdf', contentType: 'application/pdf', render }]
     return mail.to === 'bob@sim.test' ? { ...mail, documents } : mail
   }
-  const [stuck, other] = [await order(cluster, 'bob@sim.test'), await order(cluster)]
+  const stuck = await order(cluster, 'bob@sim.test')
+  const other = await order(cluster)
   await cluster.waitFor('the other e-mail has arrived', () => received(cluster).includes(other))
   expect(received(cluster, 'bob@sim.test')).toEqual([])
   render = () => Promise.resolve(new Uint8Array(1))

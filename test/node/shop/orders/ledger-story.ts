@@ -89,7 +89,8 @@ export class Story {
     this.shop = new LedgerShop({ pricesIncludeTax: !this.#isNet, taxRates })
     const changes = this.names.map((name) => ({ variant: variantId(name), quantity: supplied }))
     this.shop.run({ kind: 'stock.update', changes })
-    const [items, hasCode] = [this.#drawItems(), random.chance(0.4)]
+    const items = this.#drawItems()
+    const hasCode = random.chance(0.4)
     const isLimited = Object.keys(items).some((name) => name !== 'book') && random.chance(0.5)
     const model = new ModelOrder(this.#isNet, (name) =>
       hasCode && !(isLimited && name === 'book') ? 0.75 : 1,
@@ -120,7 +121,8 @@ export class Story {
   }
 
   draw(names: readonly Name[]): Event {
-    const [random, name] = [this.#random, this.#random.pick(names)]
+    const random = this.#random
+    const name = this.#random.pick(names)
     const [id, model] = random.pick([...this.models])
     const order = this.shop.get(id)
     const { balance } = getExpectedLedger(order)
@@ -319,7 +321,8 @@ export class Story {
       const draft = { lines: toLines(items), edit: { order: order.id } }
       return { commands: [{ kind: 'order.edit', hash: key, draft }], record: () => model.edit(items) }
     }
-    const [id, items] = [orderId(1_000 + this.#count), { [random.pick(['S', 'M', variant, 'mug'])]: 1 }]
+    const id = orderId(1_000 + this.#count)
+    const items = { [random.pick(['S', 'M', variant, 'mug'])]: 1 }
     const draft: Draft = { lines: toLines(items), exchange: { order: order.id, lines, restock: true } }
     const record = (): void => {
       const exchange = new ModelOrder(this.#isNet)

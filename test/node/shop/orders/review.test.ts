@@ -35,7 +35,8 @@ function createStaff(cluster: SimulatedCluster) {
 async function restoreShop() {
   const original = await stockedCluster(1)
   await setInvoicing(original, { payWithinHours: 1 })
-  const [unpaid, shipped] = [await place(original), await sell(original)]
+  const unpaid = await place(original)
+  const shipped = await sell(original)
   const file = await original.run(takeBackup(original.primary!))
   return { ...createStaff(await restoredCluster(file, { nodes: 1 })), unpaid, shipped }
 }

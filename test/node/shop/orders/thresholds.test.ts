@@ -11,7 +11,9 @@ import type { ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
 import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
 import { createStateMachine, intentLine, replace, variant } from '../../../fixtures/stores.ts'
 
-const [price, weightGrams, shipping] = [1_000, 500, 300]
+const price = 1_000
+const weightGrams = 500
+const shipping = 300
 /** When the order of `place` is applied: as the fifth entry, at one per second. */
 const placedAtMs = Date.UTC(2026, 0, 1) + 5_000
 

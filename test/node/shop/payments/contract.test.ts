@@ -100,7 +100,8 @@ describe.for(gatewayIds)('%s', (gateway) => {
 
   test('a payment and a refund that a restore lost are recorded, and a lost order is listed', async () => {
     const { shop, provider } = await start()
-    const [file, kept] = [await shop.backUp(), shop.id]
+    const file = await shop.backUp()
+    const kept = shop.id
     await shop.payAt(gateway)
     await shop.refund('a', { amount: 300 })
     const lost = (shop.id = await shop.place())

@@ -127,7 +127,8 @@ test('other shops’ events are ignored, and a session lost in a restore is reco
   await payFor('other', shop.id)
   await shop.deliver(shop.account.events[0]!)
   expect(shop.steps).toEqual([])
-  const [found, unmatched] = [await payFor(own, shop.id), await payFor(own, `o${'0'.repeat(32)}`)]
+  const found = await payFor(own, shop.id)
+  const unmatched = await payFor(own, `o${'0'.repeat(32)}`)
   await shop.waitFor(() => shop.order.status === 'paid')
   expect(shop.order.history.slice(2)).toMatchObject([{ reference: found }])
   expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment: unmatched }])

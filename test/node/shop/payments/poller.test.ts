@@ -9,7 +9,8 @@ test(
   { tags: 'scale' },
   async () => {
     const shop = await new StripeShop().start()
-    const [good, goodPayment] = [shop.id, await shop.pay()]
+    const good = shop.id
+    const goodPayment = await shop.pay()
     const bad = (shop.id = await shop.place())
     const badPayment = await shop.pay()
     await shop.settle()

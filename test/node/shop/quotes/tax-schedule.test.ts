@@ -25,7 +25,8 @@ test('a rate starts at the shop’s midnight, and replaces only that of its plac
 
 test('every node switches after a failover, and each order has the total that its shopper saw', async () => {
   const cluster = await stockedCluster(3)
-  const [primary, guest] = [cluster.primary!, cluster.guest()]
+  const primary = cluster.primary!
+  const guest = cluster.guest()
   const startsAt = new Date(primary.api.clusterTime.calendarMs() + 15_000).toISOString()
   const next = { ...standard, rate: '21', firstDay: startsAt.slice(0, 10), startsAt }
   const settings = { ...schedule([]), taxRates: [standard, next] }

@@ -11,7 +11,9 @@ import { listNamedTaxes } from '../../../../node/shop/quotes/totals.ts'
 import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
 import { line, price } from './pricing.ts'
 
-const [mug, lamp, book] = [line(1_190), line(11_900), line(1_070, { taxClass: 'Reduced' })]
+const mug = line(1_190)
+const lamp = line(11_900)
+const book = line(1_070, { taxClass: 'Reduced' })
 const course = line(11_900, { requiresShipping: false })
 const exported = { reason: 'export', note: '' } as const
 

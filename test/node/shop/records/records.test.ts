@@ -206,7 +206,8 @@ test('an edit does the same work with 1 record and with 1,000', async () => {
 test('a cached result that has read one record outlives a change of another', async () => {
   const { records, write, replace } = await start()
   await replace('a', 'b')
-  const [ofRecord, ofList] = [new ReadSet(), new ReadSet()]
+  const ofRecord = new ReadSet()
+  const ofList = new ReadSet()
   ofRecord.record(() => records.find(guides, 'a'))
   ofList.record(() => records.list(guides))
   await write((batch) => batch.put(guides, guide('b', 'changed')))

@@ -151,7 +151,8 @@ test.for(['en', 'de'])('a cache in %s that has caught up equals a fresh build', 
 })
 
 test('a restore of current rows leaves nothing to save', async () => {
-  const [writer, reader] = [memoryStores().shop, memoryStores().shop]
+  const writer = memoryStores().shop
+  const reader = memoryStores().shop
   for (const shop of [writer, reader]) put(shop, product('lamp', 1))
   readResults(writer, ['lamp'])
   await copyStructures(writer, reader)
@@ -176,7 +177,8 @@ test.for([`json = replace(json, 'Lamp', 'Wrong')`, `category = 'Wrong'`, `tags =
 )
 
 test('partial results never show a product for the words of another that had its row id', async () => {
-  const [writer, reader] = [memoryStores().shop, memoryStores().shop]
+  const writer = memoryStores().shop
+  const reader = memoryStores().shop
   put(writer, product('lamp', 1))
   const description = 'x '.repeat(5_000)
   put(reader, ...Array.from({ length: 50 }, (_, number) => product(`p${number}`, 1, { description })))

@@ -183,7 +183,8 @@ test('the words of a draft change no result for shoppers', () => {
   const drafts = ['Smart', 'Raincoat', 'Coat', 'Soap 250 ml', 'Rocket'].map((title, at) =>
     titled(`d${at}`, title, { status: 'draft' }),
   )
-  const [plain, mixed] = [openCatalog(...active), openCatalog(...active, ...drafts)]
+  const plain = openCatalog(...active)
+  const mixed = openCatalog(...active, ...drafts)
   for (const q of ['watch', 'raincoat', 'rain coat', '250ml', 'rockit', 'rocket hat', 'd1-sku', 'd1'])
     for (const nearest of [false, true]) {
       const query = { nearest, status: 'active' } as const

@@ -37,7 +37,8 @@ test.for(['en', 'de'])('after any changes, an index in %s equals one built from 
       fc.array(fc.oneof(products, names), { maxLength: 20 }),
       fc.array(texts),
       (changes, queries) => {
-        const [changed, fresh] = [memoryStores(), memoryStores()]
+        const changed = memoryStores()
+        const fresh = memoryStores()
         for (const { shop } of [changed, fresh]) shop.textIndex.setLanguage(language)
         const last = new Map<string, Product>()
         for (const change of changes) {

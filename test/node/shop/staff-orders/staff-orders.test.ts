@@ -15,7 +15,8 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { variantId } from '../../../fixtures/stores.ts'
 import { listInvoices, setInvoicing } from '../invoices/sales.ts'
 
-const [lamp, shade] = [variantId('LAMP'), variantId('SHADE')]
+const lamp = variantId('LAMP')
+const shade = variantId('SHADE')
 const lamps = (quantity: number, unitPrice?: number) => ({ variant: lamp, quantity, unitPrice })
 const shades = (quantity: number, unitPrice?: number) => ({ variant: shade, quantity, unitPrice })
 
@@ -113,7 +114,8 @@ describe('an edit', () => {
   test('is remembered only if it changes something', async () => {
     const { create, edit, change, get } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
-    const [same, fewer] = [{ lines: [lamps(2)] }, { lines: [lamps(1)] }]
+    const same = { lines: [lamps(2)] }
+    const fewer = { lines: [lamps(1)] }
     await edit(id, same, 2)
     expect(get(id).history).toHaveLength(2)
     await edit(id, fewer, 2)

@@ -146,7 +146,9 @@ test('a subscriber who never ordered is erased from every file, also of a restor
 
 test('deleting an account erases its subscription only if its address is verified', async () => {
   const cluster = await stockedCluster(1)
-  const [{ api, stores }, list, password] = [cluster.primary!, useList(cluster), 'correct horse']
+  const { api, stores } = cluster.primary!
+  const list = useList(cluster)
+  const password = 'correct horse'
   await list.load(email)
   for (const isVerified of [false, true]) {
     const user = (await cluster.run(api.users.register({ email, password }))).user.id
@@ -159,7 +161,9 @@ test('deleting an account erases its subscription only if its address is verifie
 
 test('a deletion during an election erases the subscription, and does not deny that it has', async () => {
   const cluster = await stockedCluster(1)
-  const [{ api, parts }, list, password] = [cluster.primary!, useList(cluster), 'correct horse']
+  const { api, parts } = cluster.primary!
+  const list = useList(cluster)
+  const password = 'correct horse'
   await list.load(email)
   const user = (await cluster.run(api.users.register({ email, password }))).user.id
   await cluster.run(api.customers.verifyEmail(user, 0))

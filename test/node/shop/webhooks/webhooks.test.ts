@@ -76,7 +76,8 @@ test('a rejected event blocks only later events of the same order', async () => 
   const shop = await shopWithWebhook()
   const { cluster, receiver } = shop
   const { api } = cluster.up[0] as Host
-  const [bad, good] = [await order(shop, 'bad'), await order(shop, 'good')]
+  const bad = await order(shop, 'bad')
+  const good = await order(shop, 'good')
   await cluster.waitFor('both arrive', () => receiver.received.size === 2)
   receiver.statusFor = ({ data }) => (data.order?.id === bad ? 422 : 200)
   for (const status of ['shipped'] as const)

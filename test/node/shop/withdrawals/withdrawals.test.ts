@@ -69,11 +69,13 @@ test('a withdrawal is late only after the delivery time and the period', async (
   const cluster = await stockedCluster(1)
   const rate = { ...invoicingSettings.shippingRates[0]!, deliveryDays: { min: 1, max: 3 } }
   await setInvoicing(cluster, { shippingRates: [rate] })
-  const [shipped, unshipped] = [await sell(cluster), await place(cluster)]
+  const shipped = await sell(cluster)
+  const unshipped = await place(cluster)
   const { shop } = cluster.primary!.stores
   const shippedAtMs = Date.parse(shop.orders.get(shipped)!.history.at(-1)!.at)
   const isLate = (count: number, order: OrderId, days: number) => {
-    const [id, emailKey] = [toId(count), buyerContact.email]
+    const id = toId(count)
+    const emailKey = buyerContact.email
     const body = { id, statement: toStatement(emailKey), emailKey, order, account: null, periodDays: 14 }
     const envelope = {
       v: 1,

@@ -176,7 +176,8 @@ function convertScheduledSale(
   if ('error' in start) return reject('scheduledFirstDay', start.error)
   const end = before && isKept('scheduledLastDay') ? before : readSaleEnd(shop, variant.scheduledLastDay)
   if ('error' in end) return reject('scheduledLastDay', end.error)
-  const [{ startsAt }, { endsAt }] = [start, end]
+  const { startsAt } = start
+  const { endsAt } = end
   if (endsAt !== null && endsAt <= startsAt)
     return reject('scheduledLastDay', t('The last day is before the first.'))
   return { scheduledSale: { price: { amount, currency: currency.code }, startsAt, endsAt } }

@@ -85,7 +85,8 @@ function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string
 /** Says why shoppers don't see the saved compare-at price, unless they do or it is being edited. */
 function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }: VariantDraft): string {
   const index = source.stored.variants.findIndex((stored) => stored.id === id)
-  const [stored, variant] = [source.stored.variants[index], source.base?.variants[index]]
+  const stored = source.stored.variants[index]
+  const variant = source.base?.variants[index]
   if (variant === undefined || stored?.price !== price || stored.compareAtPrice !== compareAtPrice) return ''
   if (!needsPriorPrice(shop.node) || !exceedsPriorPrice(variant)) return ''
   if (variant.priorPrice === undefined)
@@ -98,8 +99,10 @@ function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }
 }
 
 function getCompareAtHint(variant: VariantDraft, list: List): string {
-  const [{ price, compareAtPrice }, { locale, digits }] = [variant, list.currency]
-  const [now, former] = [readAmount(price, locale, digits), readAmount(compareAtPrice, locale, digits)]
+  const { price, compareAtPrice } = variant
+  const { locale, digits } = list.currency
+  const now = readAmount(price, locale, digits)
+  const former = readAmount(compareAtPrice, locale, digits)
   const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
   return isHidden ? t('Shown only if above the price.') : explainPriorPrice(list, variant)
 }
@@ -277,7 +280,8 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
 /** Renders one page of variants: price and SKU in a row, and the other attributes on request. */
 export function variantsSection(section: Section): Html {
   const { shop, draft, errors, action, rows, summary } = section
-  const [currency, taxClasses] = [getAmountFormat(shop), shop.node.quotes.taxClasses()]
+  const currency = getAmountFormat(shop)
+  const taxClasses = shop.node.quotes.taxClasses()
   const bySku = Map.groupBy(draft.variants, ({ sku }) => sku)
   const list = { ...section, currency, taxClasses, imageChoices: toImageChoices(draft), bySku }
   const count = draft.variants.length

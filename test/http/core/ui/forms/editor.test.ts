@@ -6,7 +6,8 @@ import { invalidField } from '../../../../../node/util/field-errors.ts'
 import { startShop, type TestResponse } from '../../../../fixtures/shop.ts'
 import { readFormFields, AdminClient } from '../../../admin-client.ts'
 
-const [addPath, path] = ['/admin/discounts/new', '/admin/discounts/SPRING']
+const addPath = '/admin/discounts/new'
+const path = '/admin/discounts/SPRING'
 const readFields = ({ text }: TestResponse) => ({ ...readFormFields(text, 'settings-form'), type: 'percent' })
 
 async function openForm() {

@@ -16,7 +16,8 @@ async function toLogo(background: string) {
     .toBuffer()
   return { type: 'image/png', base64: png.toString('base64') } as const
 }
-const [logo, darkLogo] = [await toLogo('black'), await toLogo('white')]
+const logo = await toLogo('black')
+const darkLogo = await toLogo('white')
 const put = (app: TestNode, json: object) =>
   fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json })
 

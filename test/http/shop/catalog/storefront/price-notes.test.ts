@@ -77,7 +77,8 @@ test('the API takes back what it returned, and names the invalid field', async (
 
 test('the product form sets, keeps and clears a measurement, and keeps invalid input', async () => {
   const { app, measurements } = await setUp()
-  const [clerk, path] = [await AdminClient.at(app), '/admin/products/tea']
+  const clerk = await AdminClient.at(app)
+  const path = '/admin/products/tea'
   const save = async (fields: { [name: string]: string }) =>
     await clerk.post(path, { ...readFormFields((await clerk.get(path)).text, 'product-edit'), ...fields })
   for (const [input, typed] of [

@@ -75,7 +75,8 @@ test('the former price shows only if it is higher, and the SKU only if there is 
 test('SEO texts replace the title and the description', async () => {
   const read = async (path: string) =>
     findAll(await get(path), /(?:<title>|(?:og:title|description)" content=")([^"<]+)/g)
-  const [title, description] = ['Wool hats &amp; caps', 'For &lt;cold&gt; days.']
+  const title = 'Wool hats &amp; caps'
+  const description = 'For &lt;cold&gt; days.'
   expect(await read('/products/hat')).toEqual([title, description, title, description])
   expect(await read('/products/cap')).toEqual(['Cap · Souk', 'Light linen', 'Cap', 'Light linen'])
 })
@@ -119,7 +120,8 @@ test('structured data has a ProductGroup whose variants have their own URL, imag
 
 test('the feed and the page give each variant and its product the same id', async () => {
   const feed = await get('/feeds/google.xml')
-  const [group, single] = [readData(await get('/products/hat')), readData(await get('/products/cap'))]
+  const group = readData(await get('/products/hat'))
+  const single = readData(await get('/products/cap'))
   for (const { sku } of [...group.hasVariant, single] as { sku?: string }[])
     expect(feed).toContain(`<g:id>${sku}</g:id>`)
   for (const handle of ['hat', longHandle]) {

@@ -21,7 +21,9 @@ const read = async (app: TestNode, path: string) =>
 test('a bulk cancellation restocks once, and spares an order paid since the confirmation', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
-  const [one, two, paid] = [await order(app), await order(app), await order(app)]
+  const one = await order(app)
+  const two = await order(app)
+  const paid = await order(app)
   const confirm = await select(app, 'cancel', [one, two, paid])
   expect(await read(app, 'stock/SHIRT-S')).toMatchObject({ quantity: 4 })
   await app.node.orders.change(paid.id, { to: 'paid', reference: 'p' })
@@ -36,7 +38,8 @@ test('a bulk cancellation restocks once, and spares an order paid since the conf
 test('deleted spam is restocked, erased and unlisted without an e-mail, until money arrives', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
-  const [open, canceled] = [await order(app, { note: 'Buy pills' }), await order(app)]
+  const open = await order(app, { note: 'Buy pills' })
+  const canceled = await order(app)
   const refused = await order(app, { discountCode: 'UNKNOWN' })
   await app.node.orders.change(canceled.id, { to: 'cancelled' })
   const confirm = await select(app, 'delete', [open, canceled, refused])

@@ -20,7 +20,9 @@ async function setUp() {
 
 test('staff find the old orders on the dashboard, and release them one by one or all at once', async () => {
   const { app, buy, api, clerk } = await setUp()
-  const [first, second, third] = [await buy(), await buy(), await buy()]
+  const first = await buy()
+  const second = await buy()
+  const third = await buy()
   holdOldOrders(app.host.stores)
   expect((await clerk.get('/admin')).text).toMatch(/3 orders from before[^]*href="\/admin\/orders\/review"/)
   const own = await fetchFrom(app, `/orders/${first.id}`, {

@@ -98,7 +98,8 @@ async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: 
 
 test.for(['insists', 'givesUp'] as const)('a merchant who %s can settle any order', async (habit) => {
   const app = await mailingShop()
-  const [admin, random] = [await AdminClient.at(app), seededRandom(seed)]
+  const admin = await AdminClient.at(app)
+  const random = seededRandom(seed)
   const read = (id: OrderId): OrderRecord => app.host.stores.shop.orders.get(id)!
   for (let run = 0; run < cases(100, 6); run += 1) {
     let { id } = await placeOrder(app, { paymentMethod: random.pick(['bank-transfer', 'on-delivery']) })

@@ -75,7 +75,7 @@ export class OtherHosts {
       })
       const silentMs = performance.now() - heardAtMs
       if (!next) return silentMs > (next === null ? beginMsMax : silenceMsMax)
-      // They come from another machine, and go to a terminal.
+      // Remove control characters: the lines come from another machine, and are printed to a terminal.
       const lines = next.lines.map((line) => line.replaceAll(/(?!\n)\p{Cc}/gu, ' '))
       const hasFailed = next.state !== 'running' && next.state !== 'done'
       const news = lines.slice(progress?.lines.length ?? 0, hasFailed ? -1 : undefined)

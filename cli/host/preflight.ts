@@ -51,7 +51,10 @@ export class Preflight {
     machine.report('Checking this host.')
   }
 
-  /** Records a problem, as what is wrong and what to do. That of a skipped check is only a warning. */
+  /**
+   * Records a problem, as what is wrong and what to do. If its check is skipped, the problem is only a
+   * warning.
+   */
   fail(check: CheckName, problem: string): void {
     if (this.#skipped.includes(check)) this.#machine.report(`Warning: ${problem}`)
     else this.#problems.push(`  ${check}: ${problem}`)

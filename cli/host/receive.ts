@@ -70,7 +70,7 @@ function deleteOldProgress(directory: string): void {
 /**
  * Applies the change in `input`, and writes its progress next to the socket. Returns the final progress.
  * @param open Returns the machine, after waiting up to `lockWaitMs` for other host commands.
- * @throws CliError if the input is no change.
+ * @throws CliError if the input is not a valid change.
  */
 export async function receiveChange(
   input: Readable,

@@ -3,7 +3,6 @@ import { text } from './id-schemas.ts'
 
 /** Longest `address` field, in characters. */
 const addressLengthMax = 1_000
-/** A shipping address with its recipient. */
 export const addressSchema = z.object({
   name: text().max(200).optional(),
   /** Street and number, or the whole address if the client sends no other field. */

@@ -38,7 +38,10 @@ const claimsSchema = z.object({
   id: z.string(),
   loggedInAtMs: z.number(),
   issuedAtMs: z.number(),
-  /** That of the role at the login, so that a demotion revives no session. */
+  /**
+   * The timeout of the person's role at login. A later role with a longer timeout must not revive a session
+   * that has expired.
+   */
   idleTimeoutMs: z.number(),
   cluster: z.string(),
   subject: subjectSchema,

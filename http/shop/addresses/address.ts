@@ -115,7 +115,7 @@ export function validateAddress(
   { countries, isNeeded, isBilling = false }: AddressFormOptions = {},
 ): { address: Address; errors: Errors } {
   const typed: FormValues = isBilling ? { ...pickBilling(form), phone: '' } : form
-  // A second line alone is no street.
+  // Without the first address line, the street counts as missing, even if the second is filled in.
   const street = typed['address']?.trim()
     ? `${typed['address'].trim()}\n${typed['address2']?.trim() ?? ''}`
     : ''

@@ -78,8 +78,8 @@ export function isDoubted(address: Address, name: 'region' | 'postalCode'): bool
 }
 
 /**
- * Returns whether a US address has a ZIP code of another state. That is no error, because some codes cross
- * borders.
+ * Returns whether a US address has a ZIP code of another state. The address is still valid, because some
+ * codes cross borders.
  */
 export function hasZipOfOtherState({ country, region, postalCode }: Address): boolean {
   if (country !== 'US' || region === undefined || postalCode === undefined) return false

@@ -97,7 +97,7 @@ function accountHtml({ account, qrCode }: Sheet): Html | '' {
   return html`<div class="parties">${rowsHtml('dates', account)} ${figure}</div>`
 }
 
-/** Formats a document's total. That of a credit note is negative. */
+/** Formats a document's total, which is negative for a credit note. */
 export function formatInvoiceTotal(i18n: I18n, { kind, total }: InvoiceHead, currency: string): string {
   return `${kind === 'invoice' || total === 0 ? '' : '−'}${i18n.money(total, currency)}`
 }

@@ -42,7 +42,8 @@ function toCountedPath(url: URL): string | null {
 
 /** Counts a request that was not found, in this node's memory. */
 export function countBrokenLink(shop: AppContext, context: Context, url: URL): void {
-  // An image is no link, and a theme's CSS could report a private page's values in its URL.
+  // Count only page loads. A missing image is not a broken link, and a theme's CSS could leak a private
+  // page's values through an image's URL.
   if ((context.req.header('sec-fetch-dest') ?? 'document') !== 'document') return
   const path = url.pathname.length > 1_000 ? null : toCountedPath(url)
   if (path !== null)

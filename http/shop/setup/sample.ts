@@ -256,7 +256,7 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
   else if (part === 'home') await removeWelcome(shop, isSample)
   else if (part === 'payments') {
     await settings.update(paymentSetting, (current) => {
-      // An account that the merchant has entered is no sample, so its method stays on.
+      // Keep a payment method on if the merchant has entered a real bank account for it.
       const clear = (method: (typeof current)['bankTransfer']) =>
         method.account === undefined ? { enabled: false, instructions: '' } : { ...method, instructions: '' }
       const cleared = methods.filter((name) => isSample(current[name].instructions))

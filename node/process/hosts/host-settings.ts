@@ -40,7 +40,7 @@ const listenHosts = new Map([
   ['SOUK_P2P', '[::]'],
   ['SOUK_HTTPS', '[::]'],
   ['SOUK_HTTP_REDIRECT', '[::]'],
-  // These are not encrypted, so they must not become public.
+  // These ports are not encrypted, so they must not become public.
   ['SOUK_HTTP', '127.0.0.1'],
   ['SOUK_ADMIN_HTTP', '127.0.0.1'],
 ])

@@ -224,7 +224,8 @@ class StripeGateway implements PaymentGateway {
       return await request(sdk)
     } catch (error) {
       if (!(error instanceof sdk.errors.StripeError)) throw error
-      // A conflict over an idempotency key says nothing about the first request, so it is no refusal.
+      // A conflict over an idempotency key says nothing about the first request, which may have succeeded. So
+      // don't report it as a refusal.
       const failure =
         error.rawType === 'idempotency_error' || error.statusCode === 409 ? 'server-error' : classify(error)
       // Stripe's messages may quote a part of the key.

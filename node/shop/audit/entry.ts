@@ -23,7 +23,7 @@ export const auditQuerySchema = z.object({
 /** A query for a page of entries, newest first. */
 export type AuditQuery = z.infer<typeof auditQuerySchema>
 
-/** A page. That of a long search may be short, and still have a `next`. */
+/** A page of entries. A long search may return a short page that still has a `next`. */
 export const auditPageSchema = z.object({ items: z.array(auditEntrySchema), next: text().nullable() })
 /** A page of the audit log. */
 export type AuditPage = z.infer<typeof auditPageSchema>

@@ -27,7 +27,6 @@ const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
 const hash = text().max(64)
 const incarnationIdSchema = text().max(64)
-/** An Idempotency-Key. */
 export const keySchema = text().min(1).max(200)
 
 /**

@@ -107,7 +107,6 @@ export type ProductPatch = z.infer<typeof productPatchSchema>
  */
 const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 
-/** An upsert or deletion of one product. */
 export const productChangeSchema = z.discriminatedUnion('op', [
   /** Omitted fields keep their values. A product that does not exist is created with defaults. */
   z.object({
@@ -165,7 +164,6 @@ export type ProductOutcome = {
  */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
-/** A history entry: one change to one product. */
 export const catalogHistoryEntrySchema = z.object({
   version: z.int().min(1),
   at: text(),

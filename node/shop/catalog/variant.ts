@@ -65,7 +65,6 @@ export const variantSchema = z.object({
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
 export type Variant = z.infer<typeof variantSchema>
 
-/** A variant in a product change. */
 export const variantPatchSchema = variantSchema
   .omit({ priorPrice: true })
   .extend({ metadata: metadataPatchSchema, scheduledSale: scheduledSaleSchema.nullable() })

@@ -70,7 +70,7 @@ export const customerQuerySchema = z.object({
 /** A query for customers. */
 export type CustomerQuery = z.infer<typeof customerQuerySchema>
 
-/** A page. That of a long search may be short, and still have a `next`. */
+/** A page of customers. A long search may return a short page that still has a `next`. */
 export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>

@@ -54,7 +54,6 @@ export const discountsWithCollectionsMax = 1_000
 /** The most automatic discounts, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
 
-/** The fields of a discount that staff set. */
 export const discountFieldsSchema = z.object({
   code: discountCodeSchema,
   value: discountValueSchema,

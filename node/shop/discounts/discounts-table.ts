@@ -87,7 +87,7 @@ export class DiscountTable {
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
     const json = JSON.stringify(after.toSorted((a, b) => (a.code < b.code ? -1 : 1)))
     if (json !== JSON.stringify(before)) this.#settings.put({ name: automaticSetting, revision: index, json })
-    // One log entry can change several codes.
+    // Clear the cache: one log entry can change several codes, so the revision alone does not show a change.
     this.#automatic = null
     const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
     if (hasAny !== this.hasAny())

@@ -9,7 +9,6 @@ import { taxLineSchema } from '../quotes/totals.ts'
 
 /** Longest number of a document. */
 export const invoiceNumberLengthMax = 40
-/** The kinds of documents. */
 export const invoiceKindSchema = z.enum(['invoice', 'credit-note'])
 
 /** An invoice or credit note. Amounts outside `taxes` and `total` include tax only if `pricesIncludeTax`. */
@@ -123,7 +122,6 @@ export const logoSchema = z.object({ type: text(), base64: text() })
 /** A logo that documents show. */
 export type Logo = z.infer<typeof logoSchema>
 
-/** What a link to a document shows. */
 export const invoiceHeadSchema = invoiceSchema.pick({ number: true, kind: true, issuedAt: true, total: true })
 /** What a link to a document shows. */
 export type InvoiceHead = z.infer<typeof invoiceHeadSchema>

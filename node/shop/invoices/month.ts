@@ -51,7 +51,6 @@ const amountsSchema = z.object({
 /** The sums of some documents. */
 export type MonthAmounts = z.infer<typeof amountsSchema>
 
-/** The sums of the documents whose printed date is in a month or a year. */
 export const monthSummarySchema = z.object({
   /** For a year, its last month. */
   month: text(),

@@ -30,7 +30,6 @@ export const initialNumbering: Numbering = {
   creditNotes: { prefix: 'CN', firstNumber: 1 },
 }
 
-/** The numbering with its revision, and the numbers that the next documents get. */
 export const numberingStateSchema = z.object({
   value: numberingSchema,
   revision: z.int(),

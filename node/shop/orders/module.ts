@@ -153,7 +153,7 @@ export const ordersModule = defineModule({
       const order = orders.get(subject as OrderId)
       if (order === null) return {}
       const personal = pickPersonalData(order)
-      // It belongs to the current lines.
+      // `lineMetadata` describes the current lines, so omit it if an edit has replaced them since this event.
       if (order.history.slice(subjectVersion).some(({ previous, keepsLines }) => previous && !keepsLines))
         delete personal.lineMetadata
       return { order: { ...getOrderAtRevision(order, subjectVersion), ...personal } }

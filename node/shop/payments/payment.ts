@@ -26,7 +26,6 @@ export const listedMax = 100
 /** The name is stored too, because the gateway may be removed. */
 const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
-/** A session, as the provider reports it. */
 export const sessionReportSchema = z.object({
   ...gatewayFields,
   id: providerIdSchema,
@@ -58,7 +57,6 @@ export type Session = z.infer<typeof sessionSchema>
 
 const outcomeSchema = z.enum(['pending', 'succeeded', 'failed'])
 
-/** A refund, as the provider reports it. */
 export const refundReportSchema = z.object({
   /** Null if the provider has not created the refund. */
   id: providerIdSchema.nullable(),
@@ -229,7 +227,6 @@ export const failureSchema = z.enum([
 /** Why a request to a provider, or from it, failed. */
 export type Failure = z.infer<typeof failureSchema>
 
-/** One node's connection to one provider. */
 export const connectionSchema = z.object({
   ...gatewayFields,
   mode: z.enum(['live', 'test']),

@@ -43,7 +43,7 @@ export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome
   const isOverdue = tables.deadlines.hasPassed(key.order, tables.calendarMs())
   if (order === null || isInReview(order) || !isWanted(session, order, isOverdue)) return succeeded(false)
   const nowMs = tables.clusterTimeMs()
-  // Further attempts are no change, so that they become rarer.
+  // Keep `changedMs` on a retry: the poller backs off by its age.
   const changedMs = session.captureMs === undefined ? nowMs : record.changedMs
   tables.payments.put({ ...change({ captureMs: nowMs }), changedMs })
   return succeeded(true)

@@ -23,7 +23,6 @@ export const regionSchema = text().min(1).max(100)
 /** A postal code or its start, without spaces and hyphens. */
 export const postalPrefixSchema = text().regex(/^[A-Z0-9]{1,10}$/, 'must be up to ten letters and digits')
 
-/** A country, or a part of one. */
 export const placeSchema = z.object({
   country: countrySchema,
   region: regionSchema.nullable(),

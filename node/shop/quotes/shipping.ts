@@ -17,7 +17,6 @@ export const pickupInstructionsLengthMax = 500
 const weightSchema = z.int().min(0).max(1_000_000_000)
 const placesSchema = z.array(placeSchema).max(placesMax).optional()
 
-/** A shipping method with its price for one cart and destination. */
 export const shippingOptionSchema = z.object({
   name: text().min(1).max(shippingMethodLengthMax),
   price: priceAmountSchema,

@@ -5,7 +5,6 @@ import { text } from '../../util/id-schemas.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from './rounding.ts'
 import type { TaxPart } from './tax-rate.ts'
 
-/** The net amount that is taxed at one rate, and its tax. */
 export const taxLineSchema = z.object({
   rate: text(),
   net: z.int(),

@@ -9,7 +9,6 @@ export const failuresPerPageMax = 100
 /** Maximum products that a failure names. */
 export const productsPerFailureMax = 5
 
-/** A remote image whose last attempt failed. */
 export const failureSchema = z.object({
   url: text().describe('The image’s URL, without credentials'),
   products: z
@@ -23,7 +22,6 @@ export const failureSchema = z.object({
 /** A remote image whose last attempt failed. */
 export type CopyFailure = z.infer<typeof failureSchema>
 
-/** The progress of copying, with one page of failures. */
 export const copyStatusSchema = z.object({
   state: z.enum(['idle', 'scanning', 'copying', 'paused']).describe('`scanning`: the counts are incomplete'),
   pauseReason: messageSchema.nullable(),

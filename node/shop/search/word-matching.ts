@@ -123,7 +123,7 @@ function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
   const root = findCommonPrefix(forms)
   if (root.length < partLengthMin) return []
-  // "Adjustable" is no table, and "applicable" no cable.
+  // A search for "table" must not find "adjustable", and one for "cable" must not find "applicable".
   const isOnlyInCompounds =
     text.length >= modifierLengthMin && !/[ai]bles?$/.test(text) && !isKnown(dictionary, text)
   const heads = dictionary.findCandidates(root).filter((id) => {

@@ -18,7 +18,6 @@ export const lowQuantityMax = 5
 /** A quantity that staff set, add or subtract. */
 export const stockQuantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
 
-/** The stock of a tracked variant. */
 export const stockLevelSchema = z.object({
   /** The units that can still be ordered. It is negative if the variant is oversold. */
   quantity: z.int(),
@@ -28,7 +27,6 @@ export const stockLevelSchema = z.object({
 /** The stock of a tracked variant. A variant without one is not tracked, and always sells. */
 export type StockLevel = z.infer<typeof stockLevelSchema>
 
-/** A change to the stock of one variant. */
 export const stockChangeSchema = z.object({
   variant: variantIdSchema,
   /** False stops tracking. Any other change starts it, with a quantity of 0 and without overselling. */
@@ -74,7 +72,6 @@ export const trackedFilterSchema = z.enum(['tracked', 'low', 'sold-out'])
 /** A filter that selects tracked variants. `low` includes the sold-out and the oversold ones. */
 export type TrackedFilter = z.infer<typeof trackedFilterSchema>
 
-/** What a file says about the stock of one variant. */
 export const importedStockSchema = z.union([
   /** The variant is not tracked. */
   z.literal('untracked'),
@@ -92,7 +89,6 @@ export type ImportedStock = z.infer<typeof importedStockSchema>
  * The stock of each variant in a product change, in the same order. Null leaves a variant's stock as it is.
  */
 export const importedStocksSchema = z.array(importedStockSchema.nullable()).max(variantsMax)
-/** A product change with the stock of the variants that it names. */
 export const importedProductSchema = z.object({
   change: productChangeSchema,
   stock: importedStocksSchema.optional(),

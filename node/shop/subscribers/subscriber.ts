@@ -27,7 +27,6 @@ export const consentSchema = z.object({
   requestedAt: text(),
 })
 
-/** An address that is on the mailing list, has left it, or has asked to join it. */
 export const subscriberSchema = consentSchema.extend({
   id: subscriberIdSchema,
   email: text().max(254),

@@ -1,5 +1,5 @@
 /**
- * The schema.org data of the storefront's pages. That of a product is as Google reads it for merchant
+ * The schema.org data of the storefront's pages. A product is described as Google reads it for merchant
  * listings: https://developers.google.com/search/docs/appearance/structured-data/product-variants
  */
 

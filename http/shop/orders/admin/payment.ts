@@ -228,7 +228,8 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, any
 }
 
 /**
- * Renders a form for each credit and write-off that can be voided. That of a refund needs money to be due.
+ * Renders a form for each credit and write-off that can be voided. A refund's credit can be voided only while
+ * money is due.
  */
 function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
   return order.history.flatMap(({ status, at, amount = 0, credit }, entry) => {

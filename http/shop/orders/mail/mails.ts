@@ -180,7 +180,8 @@ const trackingChanged: Compose = (shop, order, number) => {
 const cancelled: Compose = (shop, order, number) => {
   const { i18n } = shop
   const entry = order.history.at(-1)
-  // A refund can also cancel an order, and one that a gateway reports is no expiry.
+  // A refund can also cancel an order. Attribute that to staff even if a gateway reported it, or the e-mail
+  // would say that the order has expired.
   const by = entry?.status === 'cancelled' ? entry.by : 'admin'
   const texts = {
     system: order.paymentMethod === 'on-delivery' ? 'text' : 'expired',

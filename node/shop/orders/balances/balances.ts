@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { orderIdSchema, text } from '../../../util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
-/** What was owed at an instant, and of the orders that lack documents. */
+/** What was owed at an instant, and the orders that lack documents. */
 export const balancesSchema = z.object({
   /** What customers owe for orders that have not shipped, and for those that have. */
   unpaid: sumSchema,
@@ -29,7 +29,7 @@ const kindSchema = z.enum(['unpaid', 'shippedUnpaid', 'cancelledUnpaid', 'refund
 /** The sum of `Balances` to which an order belongs. */
 export type BalanceKind = z.infer<typeof kindSchema>
 
-/** The period whose orders are checked for invoices, and of the instant of the balances. */
+/** The period whose orders are checked for invoices, and the instant of the balances. */
 export const periodSchema = z.object({ from: text().max(40), to: text().max(40), before: text().max(40) })
 /**
  * Instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) are bounds on `createdAt`.
@@ -42,7 +42,6 @@ export const balancePageQuerySchema = z.object({ before: text().max(40), after: 
 /** A request for the open balances of single orders. */
 export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
 
-/** A page of orders with an open balance. */
 export const balancePageSchema = z.object({
   items: z.array(z.object({ number: text(), createdAt: text(), kind: kindSchema, balance: z.int() })),
   next: z.int().nullable(),

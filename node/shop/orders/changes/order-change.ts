@@ -134,7 +134,6 @@ export type Plan = Partial<
  */
 export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
 
-/** The body of `order.correct`. */
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({
   contact: contactSchema,
   /** Accepts an address to which the order's shipping method does not go, or costs another price. */
@@ -143,14 +142,12 @@ export const correctionBody = transitionBody.pick({ order: true, by: true, revis
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
 
-/** The body of `order.update-metadata`. */
 export const metadataBody = transitionBody
   .pick({ order: true, revision: true })
   .extend({ metadata: metadataPatchSchema })
 /** The body of `order.update-metadata`. */
 export type MetadataBody = z.infer<typeof metadataBody>
 
-/** The body of `order.delete`. */
 export const deletionBody = transitionBody.pick({ order: true, by: true })
 /** The body of `order.delete`. */
 export type DeletionBody = z.infer<typeof deletionBody>
@@ -170,7 +167,6 @@ export const packedOrdersMax = 200
 /** The body of `order.pack`. */
 export const packingBody = z.object({ orders: z.array(orderIdSchema).max(packedOrdersMax) })
 
-/** The body of `order.release-hold`. */
 export const holdBody = transitionBody.pick({ order: true }).extend({ hold: releasableHoldSchema })
 /** The body of `order.release-hold`. */
 export type HoldBody = z.infer<typeof holdBody>

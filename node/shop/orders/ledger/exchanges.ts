@@ -1,6 +1,7 @@
 /**
- * An order and its exchanges share one balance. How much of an exchange the earlier order pays for, its
- * **offset**, is a function of their present sums, so the sequence of events can't matter.
+ * An order and its exchanges share one balance. Exchange a paid $30 shirt for a $40 one: $30 moves to the new
+ * order, and $10 is due. That $30 is the **offset**. It is computed from the orders' present sums, so the
+ * sequence of events can't matter.
  */
 
 import type { OrderId } from '../../../util/ids.ts'

@@ -140,7 +140,7 @@ function isCrediting({ status }: HistoryEntry): boolean {
   return ['credited', 'refunded', 'refund-requested', 'edited'].includes(status)
 }
 
-/** Returns the status after a step. That of an open order follows from its balance alone. */
+/** Returns the status after a step. An open order's status follows from its balance alone. */
 function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUnits: number): OrderStatus {
   const { entry, index, items, before, paid, refunded, credited, balance, zeroPayments } = step
   const { status: name } = entry

@@ -83,7 +83,7 @@ function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: bo
   return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...plan, ...undone }
 }
 
-/** Plans the void of a payment, a refund or a chargeback. That of a refund includes its credit. */
+/** Plans the void of a payment, a refund or a chargeback. Voiding a refund also voids its credit. */
 export function planMoneyVoid(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const name = change.to === 'payment-voided' ? 'paid' : 'refunded'
   const entry = listVoidable(order).find((one) => one.status === name && one.reference === change.reference)

@@ -73,7 +73,7 @@ function monthForm(month: string, currentMonth: string): Html {
 
 /** Renders what the sums can't include. */
 function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
-  const { uninvoiced, held, withheld } = balances
+  const { uninvoiced, awaitingTrustedDate, withheldAfterRestore } = balances
   const links = uninvoiced.first.map(
     ({ id, number }, index) => html`${index === 0 ? '' : ', '}<a href="${orderHref(id)}">${number}</a>`,
   )
@@ -95,15 +95,15 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
       tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', {
         a: linkTo('/admin/checkout'),
       }),
-    held > 0 &&
+    awaitingTrustedDate > 0 &&
       tHtml(
         'The documents of {count, plural, one {# order} other {# orders}} are on hold, because <a>the servers’ clocks have jumped</a>.',
-        { count: held, a: linkTo('/cluster') },
+        { count: awaitingTrustedDate, a: linkTo('/cluster') },
       ),
-    withheld > 0 &&
+    withheldAfterRestore > 0 &&
       t(
         'Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.',
-        { count: withheld },
+        { count: withheldAfterRestore },
       ),
   ].filter((gap) => gap !== false)
   if (gaps.length === 0) return ''

@@ -4,7 +4,13 @@ import { encode } from '../../core/routes/money.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, monthEndResponse, sumsExportQuery } from './schemas.ts'
-import { loadMonthEnd } from './summary.ts'
+import { loadMonthEnd, type MonthEnd } from './summary.ts'
+
+/** Gives two counts the names under which the API has published them. */
+function toResponse(monthEnd: MonthEnd) {
+  const { awaitingTrustedDate, withheldAfterRestore, ...balances } = monthEnd.balances
+  return { ...monthEnd, balances: { ...balances, held: awaitingTrustedDate, withheld: withheldAfterRestore } }
+}
 
 /** The endpoints of a month's sums, their export, and the archive of its documents. */
 export const monthEndRoutes = [
@@ -14,7 +20,7 @@ export const monthEndRoutes = [
     responses: { 200: monthEndResponse },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) =>
-      encode(monthEndResponse, await loadMonthEnd(shop, query), shop.node.catalog.currency()),
+      encode(monthEndResponse, toResponse(await loadMonthEnd(shop, query)), shop.node.catalog.currency()),
   }),
   administrator('finances:read').get('/api/admin/month-end/export', {
     summary: 'Export the sums of a month or a year, or the open balances of a day, as CSV',

@@ -52,8 +52,8 @@ export const balanceReport: Report<BalancePeriod, Balances> = {
     return {
       ...sums,
       uninvoiced,
-      held: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
-      withheld: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,
+      awaitingTrustedDate: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
+      withheldAfterRestore: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,
     }
   },
 }

@@ -15,12 +15,10 @@ export const balancesSchema = z.object({
    * ones need none.
    */
   uninvoiced: sumSchema.extend({ first: z.array(z.object({ id: orderIdSchema, number: text() })) }),
-  /**
-   * The numbers of orders whose documents wait for a trusted date, and whose documents were withheld after a
-   * restore.
-   */
-  held: z.int(),
-  withheld: z.int(),
+  /** The number of orders whose documents wait, because the servers' clocks have jumped. */
+  awaitingTrustedDate: z.int(),
+  /** The number of orders whose documents were not issued, because the lost data may have had them. */
+  withheldAfterRestore: z.int(),
 })
 /** What was owed at an instant, in minor units, and the orders that lack documents. */
 export type Balances = z.infer<typeof balancesSchema>

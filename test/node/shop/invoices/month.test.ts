@@ -253,8 +253,8 @@ test('paid and shipped orders without an invoice are found, as are held and with
   })
   expect(runReport(voter.shop, balanceReport, always)).toMatchObject({
     uninvoiced: { orders: 1, amount: 7_741, first: [{ id: shipped, number: 'S-000003' }] },
-    held: 1,
-    withheld: 1,
+    awaitingTrustedDate: 1,
+    withheldAfterRestore: 1,
   })
   expect(runReport(voter.shop, balanceReport, { ...always, from: '2026-02' }).uninvoiced.orders).toBe(0)
 })

@@ -4,7 +4,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createBackupKey } from '../../node/process/backup-key.ts'
+import { createBackupKey } from '../../node/process/backup/backup-key.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server } from '../../test/fixtures/s3-server.ts'
 import type { Cluster, Load } from '../cluster.ts'
@@ -65,7 +65,8 @@ export const backup = defineScenario({
         loads.set(cluster, await measureOrders(run, cluster, counts))
         await waitForCopy()
       }
-      const [on, encrypted] = [loads.get(shipping)!, loads.get(encrypting)!]
+      const on = loads.get(shipping)!
+      const encrypted = loads.get(encrypting)!
       head.push({
         without: off.perSecond,
         with: on.perSecond,

@@ -1,4 +1,4 @@
-import { backupFlags, restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
+import { backupFlags, restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 
@@ -18,7 +18,7 @@ export const command = defineCommand({
     ...s3Flags,
   },
   async run({ flags }) {
-    const { recoverNode } = await import('../../node/main.ts')
+    const { recoverNode } = await import('../../node/offline.ts')
     print((await recoverNode(flags)).trimEnd())
   },
 })

@@ -1,4 +1,4 @@
-import { duration } from '../../node/process/flag-values.ts'
+import { duration } from '../../node/process/flags/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -28,7 +28,7 @@ export const command = defineCommand({
   },
   async run({ flags }) {
     if (flags.check) {
-      const { findDirectoryRefusal } = await import('../../node/main.ts')
+      const { findDirectoryRefusal } = await import('../../node/offline.ts')
       const directory = readDataDirectory()
       const refusal = findDirectoryRefusal(directory)
       if (refusal !== null) throw new CliError(`${directory}: ${refusal}`)

@@ -2,14 +2,14 @@ import { randomBytes } from 'node:crypto'
 import { globSync, rmSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
-import { createRestorePorts, restoreFrom } from '../../node/main.ts'
-import { chooseCopy, type restoreFlags, type S3Flags } from '../../node/process/backup-flags.ts'
-import { createBackupKey } from '../../node/process/backup-key.ts'
-import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
-import { canConnect } from '../../node/process/enrollment.ts'
-import type { NodeFlags } from '../../node/process/flags.ts'
-import { filterVariables, isShared } from '../../node/process/host-settings.ts'
-import { isRecoveryFile, readRecoveryFile } from '../../node/process/recovery-file.ts'
+import { createRestorePorts, restoreFrom } from '../../node/offline.ts'
+import { createBackupKey } from '../../node/process/backup/backup-key.ts'
+import { isRecoveryFile, readRecoveryFile } from '../../node/process/backup/recovery-file.ts'
+import { chooseCopy, type restoreFlags, type S3Flags } from '../../node/process/flags/backup-flags.ts'
+import { UsageError, type FlagValues } from '../../node/process/flags/command-line.ts'
+import type { NodeFlags } from '../../node/process/flags/flags.ts'
+import { canConnect } from '../../node/process/hosts/enrollment.ts'
+import { filterVariables, isShared } from '../../node/process/hosts/host-settings.ts'
 import { ClusterClient } from '../client.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -145,7 +145,8 @@ export async function findOtherNames(
   if (https === null || https.files !== null) return {}
   const { name: domain, aliases, otherNames } = https
   const bare = domain.replace(/^www\./, '')
-  const [alias, admin] = [bare === domain ? `www.${domain}` : bare, `admin.${bare}`]
+  const alias = bare === domain ? `www.${domain}` : bare
+  const admin = `admin.${bare}`
   const own = await machine.resolve(domain)
   const isUsable = async (name: string): Promise<boolean> => {
     const addresses = otherNames.includes(name) ? [] : await machine.resolve(name)

@@ -1,10 +1,10 @@
 /** Changes the shared settings of the other members' hosts, through their nodes. */
 
 import { randomBytes } from 'node:crypto'
-import { requestEnrollment } from '../../node/main.ts'
+import { requestEnrollment } from '../../node/offline.ts'
 import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
-import type { Keyring } from '../../node/process/keyring.ts'
-import { ChangeClient, type Progress } from '../../node/process/setting-changes.ts'
+import { ChangeClient, type Progress } from '../../node/process/hosts/setting-changes.ts'
+import type { Keyring } from '../../node/process/secrets/keyring.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
 import { slowPollIntervalMs, waitUntil } from '../wait.ts'
@@ -75,7 +75,7 @@ export class OtherHosts {
       })
       const silentMs = performance.now() - heardAtMs
       if (!next) return silentMs > (next === null ? beginMsMax : silenceMsMax)
-      // They come from another machine, and go to a terminal.
+      // Remove control characters: the lines come from another machine, and are printed to a terminal.
       const lines = next.lines.map((line) => line.replaceAll(/(?!\n)\p{Cc}/gu, ' '))
       const hasFailed = next.state !== 'running' && next.state !== 'done'
       const news = lines.slice(progress?.lines.length ?? 0, hasFailed ? -1 : undefined)

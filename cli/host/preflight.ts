@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { isIPv6 } from 'node:net'
-import { checkBucket, listRefusals, openGateways } from '../../node/main.ts'
-import { environmentName, type Variables } from '../../node/process/command-line.ts'
-import { joinHostPort, splitHostPort } from '../../node/process/flag-values.ts'
-import type { NodeFlags } from '../../node/process/flags.ts'
+import { checkBucket, listRefusals, openGateways } from '../../node/offline.ts'
+import { environmentName, type Variables } from '../../node/process/flags/command-line.ts'
+import { joinHostPort, splitHostPort } from '../../node/process/flags/flag-values.ts'
+import type { NodeFlags } from '../../node/process/flags/flags.ts'
 import { formatDuration } from '../../node/util/durations.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { tryFetch } from '../client.ts'
@@ -51,7 +51,10 @@ export class Preflight {
     machine.report('Checking this host.')
   }
 
-  /** Records a problem, as what is wrong and what to do. That of a skipped check is only a warning. */
+  /**
+   * Records a problem, as what is wrong and what to do. If its check is skipped, the problem is only a
+   * warning.
+   */
   fail(check: CheckName, problem: string): void {
     if (this.#skipped.includes(check)) this.#machine.report(`Warning: ${problem}`)
     else this.#problems.push(`  ${check}: ${problem}`)

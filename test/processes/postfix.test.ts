@@ -5,8 +5,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { createSmtpClient } from '../../node/process/smtp-client.ts'
-import { parseSmtpUrl } from '../../node/process/smtp-url.ts'
+import { createSmtpClient } from '../../node/process/mail/smtp-client.ts'
+import { parseSmtpUrl } from '../../node/process/mail/smtp-url.ts'
 import { makeCertificate } from '../fixtures/certificate.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
@@ -22,7 +22,8 @@ async function startPostfix(): Promise<number> {
   const ports = await claimBasePort()
   const directory = mkdtempSync(join(tmpdir(), 'souk-postfix-'))
   chmodSync(directory, 0o755)
-  const [config, queue] = [join(directory, 'config'), join(directory, 'queue')]
+  const config = join(directory, 'config')
+  const queue = join(directory, 'queue')
   for (const path of [config, queue]) mkdirSync(path)
   const { key, certificate } = makeCertificate(directory, 'mail.example.org')
   const settings = `compatibility_level = 3.6

@@ -7,19 +7,17 @@ import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { clusterFlags } from '../../cli/client.ts'
 import { systemRoutes } from '../../http/ops/cluster/api/system.ts'
-import { environmentName } from '../../node/process/command-line.ts'
-import { nodeFlags } from '../../node/process/flags.ts'
-import { runtimeFlags } from '../../node/process/runtime-flags.ts'
+import { environmentName } from '../../node/process/flags/command-line.ts'
+import { nodeFlags } from '../../node/process/flags/flags.ts'
+import { runtimeFlags } from '../../node/process/runtime/runtime-flags.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
 import { analyzeFile, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const [image, compose, manifests, unit] = [
-  'Dockerfile',
-  'compose.yaml',
-  'deploy/kubernetes/souk.yaml',
-  'deploy/systemd/souk.service',
-] as const
+const image = 'Dockerfile'
+const compose = 'compose.yaml'
+const manifests = 'deploy/kubernetes/souk.yaml'
+const unit = 'deploy/systemd/souk.service'
 const flags = new Set(Object.keys({ ...nodeFlags, ...clusterFlags }).map(environmentName))
 const pages = repositoryFiles().filter((path) => path.startsWith('docs/operating/'))
 const files = [image, compose, manifests, unit, ...pages.filter((page) => /^ *SOUK_/m.test(read(page)))]
@@ -68,7 +66,7 @@ test('health checks use existing paths on the served port', () => {
 
 test('stop timeouts outlast a graceful shutdown', () => {
   const secondsOf = (file: string, name: RegExp): number => Number(name.exec(read(file))?.[1])
-  const restSeconds = secondsOf('node/main.ts', /stopTimeoutMs = (\d+)_000/)
+  const restSeconds = secondsOf('node/lifecycle/stop.ts', /stopTimeoutMs = (\d+)_000/)
   const usualDelay = Number.parseInt(nodeFlags['stop-delay'].fallback)
   const graces: [number, number][] = [
     [
@@ -134,7 +132,8 @@ test.for([
 ] as const)('with %o, the compile cache of a package is %s', ([env, expected]) => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-package-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const [souk, node] = [join(directory, 'bin/souk'), join(directory, 'runtime/bin/node')]
+  const souk = join(directory, 'bin/souk')
+  const node = join(directory, 'runtime/bin/node')
   for (const file of [souk, node]) mkdirSync(dirname(file), { recursive: true })
   writeFileSync(souk, read('scripts/package/souk'))
   writeFileSync(node, '#!/bin/sh\nprintf %s "${NODE_COMPILE_CACHE-none}"\n', { mode: 0o755 })

@@ -17,6 +17,9 @@ type Layer = {
   readonly usesNode?: true
 }
 
+/** The schema of a theme. The layout of every page depends on it, so it is a layer below the modules. */
+const themeSchema = 'node/shop/theme/schema/'
+
 const httpFolders = ['', 'ops/', 'shop/', 'core/', 'i18n/']
 const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/
 
@@ -40,8 +43,9 @@ const moduleLayers = application.modules
  */
 const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
-  { path: 'node/main.ts', packages: /./, usesNode: true },
-  { path: 'node/config-files.ts', usesNode: true },
+  { path: 'node/main.ts', usesNode: true },
+  { path: 'node/offline.ts', usesNode: true },
+  { path: 'node/lifecycle/', usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
   {
     path: 'node/process/',
@@ -53,6 +57,7 @@ const layers: readonly Layer[] = [
   { path: 'node/modules.ts' },
   ...moduleLayers.filter(({ path }) => path.startsWith('node/ops/')),
   ...moduleLayers.filter(({ path }) => path.startsWith('node/shop/')),
+  { path: themeSchema },
   { path: 'crdt/', packages: /^yjs$/ },
   { path: 'node/core/' },
   { path: 'node/core/state/', packages: /^better-sqlite3$/, usesNode: true },
@@ -125,11 +130,14 @@ const knownToHttp = nodeFiles('api', 'extension', 'core/thread', 'ops/monitoring
  */
 const knownToCli = nodeFiles(
   'main',
+  'offline',
   'util/.+',
-  'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags)',
-  'process/(host-settings|keyring|reachable)',
-  'process/setting-changes',
-  'process/(backup-key|extra-ca|gateway-flags|https-flags|recovery-file)',
+  'process/backup/(backup-key|recovery-file)',
+  'process/flags/.+',
+  'process/hosts/(enrollment|host-settings|setting-changes)',
+  'process/network/(extra-ca|reachable)',
+  'process/secrets/keyring',
+  'process/storage/atomic-write',
 )
 
 /**
@@ -161,7 +169,7 @@ export function importsSharedTypes(
 const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] = [
   {
     files: /^node\/core\/network\/(?!(port|messages|rpc|frames|handshake)\.ts$)/,
-    usedBy: nodeFiles('core/network/.+', 'main'),
+    usedBy: nodeFiles('core/network/.+', 'lifecycle/.+', 'offline'),
   },
   {
     files: nodeFiles('core/sqlite/(open|connection)'),
@@ -229,7 +237,7 @@ export const pureFiles = [
   'shop/payments/sessions',
   'shop/staff-orders/plan',
 ].map((name) => `node/${name}.ts`)
-const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
+const alwaysPure = nodeFiles('(core/raft|shop/theme/schema|util)/.+', '.+/(commands|apply|digest)')
 
 /**
  * Whether a file must compute the same results on every node. It may import only other pure files, values and
@@ -241,8 +249,8 @@ function isPure(path: string): boolean {
 const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/handshake)', '.+/messages')
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
-const impureFiles =
-  /^((cli|examples|http|scripts|test|bench)\/|node\/((main|core\/thread)\.ts$|core\/network\/|process\/))/
+const impureFolders = /^(cli|examples|http|scripts|test|bench|node\/(core\/network|lifecycle|process))\//
+const impureFiles = nodeFiles('main', 'offline', 'core/thread')
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse = new RegExp(
   String.raw`^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|` +
@@ -260,6 +268,7 @@ function isHistogram(target: string, names: readonly string[]): boolean {
   return target === 'node:perf_hooks' && names.join() === 'createHistogram'
 }
 
+const entryPoints = nodeFiles('main', 'offline')
 const ours = /^(cli|node|crdt|http|scripts|test|bench)\//
 
 /** Returns a file's violations of its layer's rules, each as `file:line message`. */
@@ -270,15 +279,17 @@ export function findViolations(path: string, source: SourceInfo): string[] {
       : checkPackageImport(path, imported)
     return why === null ? [] : [`${path}:${imported.line} imports ${imported.target}: ${why}`]
   })
-  return impureFiles.test(path) ? found : [...found, ...findImpurities(path, source)]
+  if (impureFolders.test(path) || impureFiles.test(path)) return found
+  return [...found, ...findImpurities(path, source)]
 }
 
 /** Returns why `path` may not import this file of the repository, or null if it may. */
 function checkFileImport(path: string, { target, typeOnly }: Import): string | null {
   if (path.startsWith('examples/')) return 'an example must work outside the repository'
-  if (target === 'node/main.ts' && !/^cli\/(commands|host)\//.test(path))
+  if (entryPoints.test(target) && !/^cli\/(commands|host)\//.test(path))
     return 'only a CLI command may start a node'
-  const [from, to] = [findLayer(path), findLayer(target)]
+  const from = findLayer(path)
+  const to = findLayer(target)
   if (from === undefined) return null
   if (importsSharedTypes(path, { target, typeOnly })) return null
   if (to === undefined || layers.indexOf(to) < layers.indexOf(from))
@@ -286,7 +297,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
   if (moduleImports.has(to.path) && moduleImports.get(from.path)?.includes(to.path) === false)
     return `${to.path} is not among the module's needs`
   if (path.startsWith('crdt/') && target.startsWith('node/core/')) return 'crdt/ is independent of the core'
-  if (path.startsWith('http/core/') && /^node\/(shop|ops)\//.test(target))
+  if (path.startsWith('http/core/') && /^node\/(shop|ops)\//.test(target) && to.path !== themeSchema)
     return 'http/core/ knows the modules only by the types of node/api.ts'
   if (
     path.startsWith('http/') &&
@@ -312,7 +323,7 @@ function checkPackageImport(path: string, { target, typeOnly, names }: Import): 
   // These load the files that modules declare as their `runningDigest` or as a report, and extensions.
   const loaders = nodeFiles(
     'core/state/(scrubber/integrity-thread|reports/worker)',
-    'process/extension-loader',
+    'process/runtime/extension-loader',
   )
   if (target === '(computed)' && loaders.test(path)) return null
   const mustBePure = isPure(path) && !typeOnly

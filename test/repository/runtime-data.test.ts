@@ -34,7 +34,7 @@ test('nothing formats or sorts by the locale of the host', () => {
 test('the replicated modules use neither Intl nor the local time zone', () => {
   const local = /\bIntl\b|\btoLocale|Temporal\.Now|\.get(FullYear|Month|Date|Day|Hours|TimezoneOffset)\(/
   // The schema of a setting checks a locale. No command runs it.
-  expect(findFiles(replicated, local)).toEqual(['node/util/theme/brand.ts'])
+  expect(findFiles(replicated, local)).toEqual(['node/shop/theme/schema/brand.ts'])
 })
 
 test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {
@@ -58,7 +58,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/accounts/accounts.ts',
       'node/util/email.ts',
     ],
-    'the normal form of an assigned character never changes': ['node/process/system.ts'],
+    'the normal form of an assigned character never changes': ['node/process/runtime/system.ts'],
     'its callers are reviewed': ['node/util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
       'node/shop/search/natural-order.ts',
@@ -77,9 +77,9 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/redirects/redirects.ts',
     ],
     'only ASCII letters are converted': [
-      'node/process/s3-credentials.ts',
-      'node/process/gateways/paypal.ts',
-      'node/process/gateways/stripe.ts',
+      'node/process/backup/s3-credentials.ts',
+      'node/process/payment-gateways/paypal.ts',
+      'node/process/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
@@ -104,8 +104,8 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/ops/monitoring/health.ts',
       'node/ops/monitoring/stats-history.ts',
       'node/ops/monitoring/status.ts',
-      'node/process/command-line.ts',
-      'node/process/host-settings.ts',
+      'node/process/flags/command-line.ts',
+      'node/process/hosts/host-settings.ts',
     ],
   }
   const allowed = new Set(Object.values(reviewed).flat())

@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { CliError } from '../../cli/errors.ts'
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError } from '../../node/process/flags/command-line.ts'
 import {
   claimDirectory,
   deleteData,
@@ -344,7 +344,8 @@ test('lifts the per-IP shopper limit unless a trusted proxy is configured', () =
 
 test('passes the merchant’s secret files to the nodes, unless a variable sets the same secret', () => {
   expect(merchantArguments(directory, {})).toEqual([])
-  const [smtp, stripe] = [join(directory, 'smtp-url'), join(directory, 'stripe-key')]
+  const smtp = join(directory, 'smtp-url')
+  const stripe = join(directory, 'stripe-key')
   for (const path of [smtp, stripe]) writeFileSync(path, 'secret')
   claimDirectory(directory)
   deleteData(directory)

@@ -4,12 +4,12 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { type Brand, listLogoErrors } from '../../../node/shop/theme/schema/brand.ts'
+import { onlyOwners, listChangedPaymentTexts } from '../../../node/shop/theme/schema/payment-texts.ts'
 import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
 import { withValues } from '../../../node/util/message.ts'
-import { type Brand, listLogoErrors } from '../../../node/util/theme/brand.ts'
-import { onlyOwners, listChangedPaymentTexts } from '../../../node/util/theme/payment-texts.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
@@ -56,7 +56,8 @@ function toPaths(brand: Brand): Map<string, unknown> {
  * change
  */
 function requireSameRestricted(before: Brand, after: Brand): void {
-  const [old, next] = [toPaths(before), toPaths(after)]
+  const old = toPaths(before)
+  const next = toPaths(after)
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )

@@ -81,12 +81,13 @@ export class DiscountTable {
 
   /** Updates what every node knows, after a code has changed. */
   #publish(code: string, index: LogIndex): void {
-    const [before, discount] = [this.listAutomatic(), this.get(code)]
+    const before = this.listAutomatic()
+    const discount = this.get(code)
     const after = before.filter((other) => other.code !== code)
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
     const json = JSON.stringify(after.toSorted((a, b) => (a.code < b.code ? -1 : 1)))
     if (json !== JSON.stringify(before)) this.#settings.put({ name: automaticSetting, revision: index, json })
-    // One log entry can change several codes.
+    // Clear the cache: one log entry can change several codes, so the revision alone does not show a change.
     this.#automatic = null
     const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
     if (hasAny !== this.hasAny())

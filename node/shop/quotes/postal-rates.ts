@@ -12,7 +12,7 @@ import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 /** Largest table as JSON. With the settings, it must fit in one command. */
 export const postalRatesSizeBytesMax = 2_600_000
 
-/** Schema of what the settings say about the table. */
+/** What the settings say about the table. */
 export const postalRatesSummarySchema = z.object({
   count: z.int().min(1),
   countries: z.array(countrySchema).max(300),
@@ -64,7 +64,8 @@ function parseLine(line: string): TaxRate | [] {
  */
 export function findPostalRates(table: string, start: string, limit = 100): TaxRate[] {
   const endOfLine = (at: number): number => (table.indexOf('\n', at) + 1 || table.length + 1) - 1
-  let [low, high] = [0, table.length]
+  let low = 0
+  let high = table.length
   while (low < high) {
     const middle = (low + high) >>> 1
     const line = middle === 0 ? 0 : table.lastIndexOf('\n', middle - 1) + 1

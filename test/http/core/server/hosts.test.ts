@@ -2,18 +2,20 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { toRouterPath } from '../../../../http/core/routes/facts.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
 import { putSnippets } from '../../../fixtures/snippets.ts'
 import { WebClient } from '../../../fixtures/web-client.ts'
 import { invite, staffPath } from '../../staff.ts'
 
-const [publicUrl, adminUrl] = ['https://shop.example', 'https://admin.shop.example']
+const publicUrl = 'https://shop.example'
+const adminUrl = 'https://admin.shop.example'
 const form = { 'content-type': 'application/x-www-form-urlencoded' }
 const tracker = { purpose: 'necessary', html: '<script>track()</script>' }
 
 async function start() {
   const { app } = await stockedShop({ http: { publicUrl, adminUrl } })
-  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { port } = await listenLocally(app.app)
   const client = new WebClient({ name: 'n1', host: '127.0.0.1', port })
   onTestFinished(() => client.close())
   const send = (url: string, headers = {}, body?: string) => {

@@ -11,7 +11,8 @@ import {
   yieldTicks,
   type Admission,
 } from '../../../../http/core/server/render-queue.ts'
-import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { trustedProxies } from '../../../../node/process/flags/flag-values.ts'
+import { listenLocally } from '../../../fixtures/listen.ts'
 import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 describe('the render queue', () => {
@@ -44,7 +45,8 @@ describe('the render queue', () => {
 
   test('lets work of several ticks finish between two pages', async () => {
     const { steps, request, flood } = createBusyQueue()
-    const [first, rest] = [request('crawler'), flood('crawler', 20)]
+    const first = request('crawler')
+    const rest = flood('crawler', 20)
     await first
     for (let ticks = 1; ticks < yieldTicks; ticks += 1) await setImmediate()
     expect(steps).toHaveLength(1)
@@ -73,7 +75,8 @@ describe('the render queue', () => {
 
   test('when it is full, sheds the newest requests of the client that has the most', async () => {
     const { queue, request, flood } = createBusyQueue()
-    const [crawler, shopper] = [flood('crawler', waitingMax + 1), request('shopper')]
+    const crawler = flood('crawler', waitingMax + 1)
+    const shopper = request('shopper')
     expect(queue.size).toBe(waitingMax)
     expect(await shopper).toBe('admitted')
     expect((await crawler).slice(-3)).toEqual(['admitted', 'overloaded', 'overloaded'])
@@ -154,7 +157,7 @@ describe('a crawled node', () => {
 
   test('does not render the pipelined requests of a client that has left', async () => {
     const { app } = await stockedShop()
-    const { port } = await app.app.listen('127.0.0.1', 0)
+    const { port } = await listenLocally(app.app)
     onTestFinished(() => app.app.close())
     const socket = connect(port, '127.0.0.1').resume()
     const count = 60

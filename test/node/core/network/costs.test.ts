@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { YamuxStream } from '@libp2p/yamux/stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { MessageOf } from '../../../../node/core/network/messages.ts'
-import { systemClock } from '../../../../node/process/system.ts'
+import { systemClock } from '../../../../node/process/runtime/system.ts'
 import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { yieldToEventLoop } from '../../../../node/util/timing.ts'
@@ -99,7 +99,8 @@ test('a message is sent in a single write', async () => {
 
 test('messages of successive event loop iterations share a write', async () => {
   const clock = { ...systemClock(), monotonicMs: () => 0 }
-  const [one, other] = [await fixture.node({ clock }), await fixture.node({ clock })]
+  const one = await fixture.node({ clock })
+  const other = await fixture.node({ clock })
   one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
   await fixture.until(
     () => [one, other].every(({ transport }) => transport.connected().length === 1),

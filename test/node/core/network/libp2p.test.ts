@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Stream } from '@libp2p/interface'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { systemClock } from '../../../../node/process/system.ts'
+import { systemClock } from '../../../../node/process/runtime/system.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Libp2pFixture, freePort, secret } from './libp2p-fixture.ts'
@@ -96,7 +96,8 @@ describe('secrets', () => {
   })
 
   test('nodes with one key in common connect, whatever its position in the file', async () => {
-    const [old, next] = [secret(), secret()]
+    const old = secret()
+    const next = secret()
     const before = await fixture.node({ secret: old })
     const first = await fixture.node({ secret: `${next}\n${old}` })
     const last = await fixture.node({ secret: `${old}\n${next}` })

@@ -11,7 +11,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { parseAddress } from '../../../../node/core/network/address.ts'
 import { createIdentity } from '../../../../node/core/network/identity.ts'
-import { systemClock } from '../../../../node/process/system.ts'
+import { systemClock } from '../../../../node/process/runtime/system.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import type { TestNode } from './transport-fixture.ts'
@@ -73,7 +73,8 @@ test.for([
   const fixture = new Libp2pFixture()
   onTestFinished(() => fixture.close())
   const start = () => fixture.node({ clock: createClockWithoutTimeouts() })
-  const [one, other] = [await start(), await start()]
+  const one = await start()
+  const other = await start()
   const [working, stalled] = (await connectTwice(fixture, one, other)) as [Proxied, Proxied]
 
   for (const end of stalledEnds) stalled[end].unpipe().resume()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import { readTheme } from '../../../../../http/core/ui/theme/directory.ts'
-import { resolveBrand } from '../../../../../node/util/theme/brand.ts'
+import { resolveBrand } from '../../../../../node/shop/theme/schema/brand.ts'
 import { toSvg, toSvgLogo } from '../../../../fixtures/logos.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
 import { AdminClient } from '../../../admin-client.ts'
@@ -16,7 +16,8 @@ async function toLogo(background: string) {
     .toBuffer()
   return { type: 'image/png', base64: png.toString('base64') } as const
 }
-const [logo, darkLogo] = [await toLogo('black'), await toLogo('white')]
+const logo = await toLogo('black')
+const darkLogo = await toLogo('white')
 const put = (app: TestNode, json: object) =>
   fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json })
 

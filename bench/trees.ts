@@ -12,7 +12,7 @@ export type Tree = { readonly root: string; readonly name: string }
  * The default base. Gains are measured against it, so that small losses from release to release can't add up
  * unseen.
  */
-export const fixedBase = '28ed8c9b'
+export const fixedBase = '5a8e490f'
 
 const root = dirname(import.meta.dirname)
 const archiveBytesMax = 256 * 1024 * 1024

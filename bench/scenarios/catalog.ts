@@ -6,7 +6,12 @@ import { generateCatalog, importCatalog, timeBroadcast } from '../shop.ts'
 export const catalog = defineScenario({
   cluster: { nodes: 3 },
   figures: {
-    imported: { name: 'products imported', unit: '/s', ratio: noise.throughput },
+    imported: {
+      name: 'products imported',
+      unit: '/s',
+      ratio: noise.throughput,
+      ratioToFixedBase: { min: 0.85 },
+    },
     broadcastMs: { name: 'until every node has a change', unit: 'ms', ratio: noise.latency },
   },
   async run({ scale, alternate }) {

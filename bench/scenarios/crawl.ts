@@ -61,7 +61,7 @@ async function measure(cluster: Cluster, connections: number, durationMs: number
 export const crawl = defineScenario({
   cluster: { nodes: 3, disablesBudgets: true, hasSample: true },
   figures: {
-    orderMs: { name: 'wait for an order', unit: 'ms', ratio: noise.latency, ratioToFixedBase: { max: 0.2 } },
+    orderMs: { name: 'wait for an order', unit: 'ms', ratio: noise.latency },
     additionMs: { name: 'wait for an addition', unit: 'ms', ratio: noise.latency },
     perSecond: { name: 'pages that the crawlers get', unit: '/s', showsRatio: true },
     elections: { name: 'elections', unit: '', value: { max: 0 }, isCount: true },

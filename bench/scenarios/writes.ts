@@ -79,7 +79,7 @@ export async function measureOrders(
 /** Bare orders of carts with one entry, through random nodes. Nothing follows them. */
 export const orders = defineScenario({
   cluster: { nodes: 3 },
-  figures,
+  figures: { ...figures, perSecond: { ...figures.perSecond, ratioToFixedBase: { min: 0.85 } } },
   run: (run) =>
     run.alternate(rounds, (cluster, round) =>
       measureOrders(run, cluster, { warmUp: run.scale(round === 0 ? 2_500 : 300), count: run.scale(1_500) }),

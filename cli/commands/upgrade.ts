@@ -7,7 +7,7 @@ import { defineCommand } from '../command.ts'
 export const command = defineCommand({
   summary: 'show where an upgrade stands, or finalize it',
   details:
-    'A new release follows the old rules until the upgrade is finalized, ' +
+    'A new release holds back its new features until the upgrade is finalized, ' +
     'which happens by itself a day after ' +
     'the last node was upgraded. After that, no host can go back.',
   examples: ['souk upgrade status', 'souk upgrade finalize'],

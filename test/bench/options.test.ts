@@ -10,7 +10,7 @@ const parse = (line: string) => parseOptions(line.split(' ').filter((word) => wo
 
 test('runs every scenario on the bundle against the fixed base, and writes the report', () => {
   expect(parse('')).toEqual({
-    against: '28ed8c9b',
+    against: '5a8e490f',
     usesCheckout: false,
     names: [...scenarios.keys()],
     isQuick: false,

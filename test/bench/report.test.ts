@@ -37,7 +37,7 @@ describe('an aim', () => {
   })
 
   test.each([
-    ['28ed8c9b', 'ratio ≥ 1.7', false],
+    ['5a8e490f', 'ratio ≥ 1.7', false],
     ['1.0.0', 'ratio ≥ 0.8', true],
     ['6533446', 'ratio ≥ 0.8', true],
   ])('against %s is "%s"', (baseName, text, isMet) => {
@@ -56,10 +56,10 @@ describe('an aim', () => {
     expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
   })
 
-  test.each([['real-orders', ['≥ 2.22', '≤ 0.45', '≤ 0.25']]])(
-    'of %s against the fixed base is a gain',
+  test.each([['real-orders', ['≥ 0.8', '≤ 1', '≤ 1.15']]])(
+    'of %s against the fixed base has its own bounds',
     (name, aims) => {
-      const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, '28ed8c9b')
+      const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, '5a8e490f')
       expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
     },
   )

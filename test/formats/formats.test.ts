@@ -319,6 +319,6 @@ describe('formats', () => {
     // A node migrates at whichever entry it has reached. Any other migration would make the voters differ,
     // and the entries in a bucket unreadable. So this number never grows.
     const steps = Object.values(application.layout.schemas.shop.migrations).flat()
-    expect(steps.filter((step) => typeof step === 'string').length).toBe(9999)
+    expect(steps.filter((step) => typeof step === 'string').length).toBe(29)
   })
 })

@@ -3,7 +3,7 @@
 import { constants, crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { InvariantError } from '../../util/errors.ts'
-import { compiled } from '../../util/id-schemas.ts'
+import { compiled, text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { LogEntry } from '../raft/types.ts'
 import { changeTooLarge, changesetLengthMax, changesetSchema, type Changeset } from '../sqlite/changesets.ts'
@@ -26,14 +26,14 @@ export const entryDataSchema = z.object({
   /** The checksum of the log before this entry, which tells two histories with equal positions apart. */
   previousChecksum: z.int(),
   /** The id, kind and time of the command. */
-  id: z.string(),
-  kind: z.string(),
+  id: text(),
+  kind: text(),
   atMs: z.number(),
   /** Set if an idle shop writes such entries too, so that a backup may lack this one. */
   isHousekeeping: z.literal(true).optional(),
-  effect: z.object({ type: z.string(), data: z.unknown().optional() }).optional(),
+  effect: z.object({ type: text(), data: z.unknown().optional() }).optional(),
   /** The changeset, or its JSON as zstd in base64. */
-  rows: z.union([changesetSchema, z.string()]),
+  rows: z.union([changesetSchema, text()]),
 })
 /** The data of a log entry of the kind `command`. */
 export type EntryData = z.infer<typeof entryDataSchema>
@@ -65,8 +65,10 @@ function compress(json: string): string {
  * @throws InvariantError if it has another format, or was computed for another position in the log.
  */
 export function decodeEntry({ index, term, data }: LogEntry): EntryData {
+  if (needsOldRules({ kind: 'command', data })) throw new InvariantError('only 1.0.0-rc.2 can apply it')
   const entry = compiled(entryDataSchema).safeParse(tryParseJson(data)).data
-  if (entry === undefined) throw new InvariantError('it has a format that this release does not read')
+  if (entry === undefined)
+    throw new InvariantError('it has a format that this release does not read; run a newer release')
   if (entry.index !== index || entry.term !== term)
     throw new InvariantError(`its rows were computed for entry ${entry.index} of term ${entry.term}`)
   return entry

@@ -5,9 +5,11 @@ import { LruMap } from '../../util/lru.ts'
 const commandsMax = 10_000
 /** Long enough for a supervisor to restart a node, which then reports whether the request has ended it. */
 const holdMaxMs = 15_000
+/** How long the primary may take to hear that report, after this node has heard from the restarted one. */
+const reportDelayMs = 1_000
 
 type Primary = { readonly id: MemberId; readonly term: Term }
-type Attempt = Primary & { readonly atMs: number }
+type Attempt = Primary & { readonly atMs: number; heldUntilMs: number }
 
 /**
  * Remembers the primaries that got a command and never responded. If two of them are gone, the command may be
@@ -26,7 +28,10 @@ export class LostAttempts {
 
   add(id: CommandId, primary: Primary): void {
     const earlier = (this.#attempts.get(id) ?? []).filter(({ term }) => term !== primary.term)
-    this.#attempts.set(id, [...earlier.slice(-1), { ...primary, atMs: this.#clock.monotonicMs() }])
+    this.#attempts.set(id, [
+      ...earlier.slice(-1),
+      { ...primary, atMs: this.#clock.monotonicMs(), heldUntilMs: -Infinity },
+    ])
   }
 
   /** Returns whether a command must wait instead of going to this primary. */
@@ -34,7 +39,9 @@ export class LostAttempts {
     const attempts = this.#attempts.peek(id) ?? []
     const last = attempts[1]
     if (last === undefined || last.term >= primary.term) return false
-    const isAnyDown = attempts.some((attempt) => !this.#isAlive(attempt.id))
-    return isAnyDown && this.#clock.monotonicMs() - last.atMs < holdMaxMs
+    const nowMs = this.#clock.monotonicMs()
+    if (attempts.some((attempt) => !this.#isAlive(attempt.id)))
+      last.heldUntilMs = Math.min(nowMs + reportDelayMs, last.atMs + holdMaxMs)
+    return nowMs < last.heldUntilMs
   }
 }

@@ -5,17 +5,23 @@
 
 import { z } from 'zod'
 import { SoukError, assert } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
 import type { Connection, RowKey, Value } from './connection.ts'
 import type { TableSchema, TableSchemas } from './migrations.ts'
 
-const rowsSchema = z.array(z.array(z.union([z.string(), z.number(), z.null()])))
+/** A row is stored as the primary's SQLite has returned it, so its texts need not be valid input. */
+function isValue(value: unknown): boolean {
+  return typeof value === 'string' || value === null || Number.isFinite(value)
+}
+
+const rowsSchema = z.array(z.custom<RowKey>((row) => Array.isArray(row) && row.every(isValue)))
 
 /** Validates a changeset. It names its tables and columns, so that a later release can read it. */
 export const changesetSchema = z.array(
   z.object({
-    table: z.string(),
+    table: text(),
     /** The names of the values of each row in `put`, joined by commas. The primary key comes first. */
-    columns: z.string(),
+    columns: text(),
     /** The rows that were inserted or updated, as they are afterward. */
     put: rowsSchema,
     /** The primary keys of the rows that are gone. */
@@ -54,7 +60,7 @@ function measure(row: readonly Value[]): number {
   let length = row.length * valueOverheadLength
   for (const value of row) {
     if (typeof value === 'string') length += value.length
-    else assert(value === null || Number.isFinite(value), 'a replicated value is text, a number or null')
+    else assert(isValue(value), 'a replicated value is text, a number or null')
   }
   return length
 }

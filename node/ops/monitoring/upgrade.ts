@@ -22,7 +22,7 @@ export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }:
     none: '',
     rolling: ' The upgrade is under way, and every host can go back.',
     pending:
-      ` The new rules take effect at ${finalizesAt?.slice(0, 16).replace('T', ' ')} UTC, or earlier with ` +
+      ` The new features begin at ${finalizesAt?.slice(0, 16).replace('T', ' ')} UTC, or earlier with ` +
       'souk upgrade finalize. Until then every host can go back.',
   }[state]
   const sentence = level === null ? null : `The shop runs ${releases.join(', and ')}.${next}`

@@ -44,7 +44,7 @@ export class ErasureTable {
       }))
   }
 
-  /** Returns the next unfinished job, or null. The order is deterministic across voters. */
+  /** Returns the next unfinished job, or null. */
   nextJob(): ErasureJob | null {
     const sql = 'SELECT account, user, after_index AS afterIndex FROM erasure_jobs ORDER BY account LIMIT 1'
     return this.#connection.one<ErasureJob>(sql) ?? null

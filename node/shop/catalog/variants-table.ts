@@ -21,10 +21,7 @@ export class VariantTable {
   readonly #cache = new LruMap<VariantId, VariantInfo | null>(cachedMax)
   /** Caches the SKUs that name exactly one variant, as nearly all do. */
   readonly #bySku = new LruMap<Sku, VariantInfo>(cachedMax)
-  /**
-   * Emitted within a command, for each product that it has changed. Listeners write rows, so they must be
-   * deterministic.
-   */
+  /** Emitted within a command, for each product that it has changed. Listeners may write rows. */
   readonly changedByCommand = new Emitter<[before: Product | null, after: Product | null]>()
 
   constructor(connection: Connection) {

@@ -1,6 +1,6 @@
 /**
  * Decides which lines a discount covers. It reads only rows of the catalog and of the collections, never the
- * search index, so every voter decides alike.
+ * search index, which may lag behind them.
  */
 
 import type { Handle, VariantId } from '../../util/ids.ts'

@@ -61,9 +61,9 @@ async function buy(cluster: TestCluster, node: string, attemptsMax: number): Pro
     if (order.code === 'total-changed' && attempt < attemptsMax) continue
     expect(order).toMatchObject({ status: 'placed', total })
     const payment = { reference: order.id, amount: total }
-    expect(await send(url(`admin/orders/${order.id}/pay`), cluster.adminToken(), payment)).toHaveProperty(
-      'id',
-    )
+    expect(
+      await send(url(`admin/orders/${order.id}/payments`), cluster.adminToken(), payment),
+    ).toHaveProperty('id')
     return { id: order.id, number: order.number, total, status: 'paid' }
   }
 }

@@ -35,7 +35,7 @@ function damage(host: Host, assignment: string, isRebuilt: boolean): void {
 }
 
 const unreadable = `data = 'z' || substr(data, 2)`
-const otherPrice = `data = replace(data, '"amount":100', '"amount":101')`
+const otherPrice = `data = replace(data, 'amount\\":100', 'amount\\":101')`
 
 test.for([unreadable, otherPrice])(
   'a voter that rebuilds its rows gets a snapshot instead: %s',

@@ -58,6 +58,7 @@ function client(
     shop: { replaced: new Emitter() },
     failureDetector: { alive: () => true },
     random: { next: () => 0 },
+    checks: { parse: (body: unknown) => body },
     currentActor: () => undefined,
   } as unknown as LogClientOptions
   const log = new LogClient(options)

@@ -43,7 +43,7 @@ test('a voter that can’t store an entry gets a snapshot', async () => {
   const cluster = await stockedCluster(3)
   cluster.mayLog = /can't be stored/
   const { stores, parts } = cluster.hosts.find((host) => host !== cluster.primary)!
-  const store = vi.spyOn(stores.shop.changesets, 'store').mockImplementation(throwBug)
+  const store = vi.spyOn(parts.shop.changesets, 'store').mockImplementation(throwBug)
   parts.applier.failed.on(() => store.mockRestore())
   const { id } = await sell(cluster)
   await cluster.poll('it has the order', () => stores.shop.orders.get(id) !== null)
@@ -60,13 +60,11 @@ test('a request that has ended two primaries reaches no third, and fails when th
   )
   const proposer = cluster.hosts.find(({ parts }) => !parts.primaryTracker.followsLog())!
   using run = vi.spyOn(CrashGuard.prototype, 'run')
-  const crashes = new Map<(typeof cluster.hosts)[number], number>()
   using apply = vi.spyOn(application.commands.get(writeCatalog), 'apply').mockImplementation((rows) => {
     const host = cluster.up.find(({ parts }) => parts.shop === rows)!
-    crashes.set(host, run.mock.lastCall![0].fingerprint)
-    host.running.stores.local.setCrashes([
-      { fingerprint: crashes.get(host)!, atMs: host.running.clock.wallMs() },
-    ])
+    // A simulated host has no file for the note, so this stands in for its next start.
+    const [{ fingerprint }] = run.mock.lastCall!
+    host.stores.local.setCrashes([{ fingerprint, atMs: host.running.clock.wallMs() }])
     host.kill()
     throw new Killed('out of memory')
   })
@@ -74,7 +72,7 @@ test('a request that has ended two primaries reaches no third, and fails when th
   const send = () => cluster.run(proposer.parts.log.propose(writeCatalog, 'heavy' as CommandId, body))
   await expect(send()).rejects.toMatchObject({ code: 'outcome-unknown' })
   expect(await sell(cluster)).toMatchObject({ status: 'placed' })
-  for (const host of crashes.keys()) host.start()
+  for (const host of cluster.hosts) host.start()
   await expect(send()).rejects.toMatchObject({ code: 'internal' })
   expect(apply).toHaveBeenCalledTimes(2)
 })

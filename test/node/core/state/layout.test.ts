@@ -95,7 +95,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
     ({ scrub }) => scrub === false,
     `catalog_versions command_results idempotency_results former_variants members products
      accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms
-     orders_digest state_digests`,
+     orders_digest state_digests log_checksum replay_barrier`,
   ],
 ])('the shop %s only these rows', ([, matches, names]) => {
   const { tables, meta } = application.layout

@@ -17,7 +17,7 @@ import { msg, t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { getWording, isListOffered } from './actions.ts'
 import { listSubscribers, subscribersQuery } from './api.ts'
-import { exportQuery, exportSubscribers } from './files.ts'
+import { exportQuery, exportSubscribers } from './export.ts'
 import { importPages } from './import-pages.ts'
 import { mailingListSetting } from './schemas.ts'
 

@@ -12,7 +12,7 @@ import { createListSchema, responseObject } from '../../core/routes/response-sch
 import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
-import { exportQuery, exportSubscribers } from './files.ts'
+import { exportQuery, exportSubscribers } from './export.ts'
 import { mailingListSchema, mailingListSetting, serializeSubscriber, subscriberResponse } from './schemas.ts'
 
 const path = '/api/admin/subscribers'

@@ -149,8 +149,10 @@ export class SubscriberService {
   /** Imports addresses in batches, and counts the outcomes. A retry after a failure imports the rest. */
   async import(all: readonly ImportedAddress[], wording: string): Promise<Record<ImportOutcome, number>> {
     const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
-    for (let start = 0; start < all.length; start += subscribersPerPageMax) {
-      const batch = all.slice(start, start + subscribersPerPageMax)
+    // Those who left come first, so that an address in both states is never subscribed, even for a moment.
+    const sorted = all.toSorted((one, other) => Number(one.isSubscribed) - Number(other.isSubscribed))
+    for (let start = 0; start < sorted.length; start += subscribersPerPageMax) {
+      const batch = sorted.slice(start, start + subscribersPerPageMax)
       const addresses = batch.map((one) => ({ ...one, ...this.#toAddress(one.email) }))
       for (const outcome of await this.#context.log.submit(importSubscribers, { wording, addresses }))
         counts[outcome] += 1

@@ -8,17 +8,22 @@ import { field, type Choice, type FormValues } from './fields.ts'
 
 const prefix = 'column.'
 
+/** Renders a list of the file's columns. `chosen` is counted from 1. */
+export function columnSelect(name: string, label: string, titles: readonly string[], chosen?: number): Html {
+  const choices = titles.map((title, at): Choice => [String(at + 1), `${at + 1}${title && `: ${title}`}`])
+  const column = String(chosen ?? '')
+  const beyond: Choice[] = Number(column) > titles.length ? [[column, column]] : []
+  return field(
+    { typed: { [name]: column }, optional: '' },
+    { name, label, isOptional: true, choices: [['', t('No column')], ...choices, ...beyond] },
+  )
+}
+
 /** Renders a list of the file's columns for each field. */
 export function columnSelects(fields: ColumnFields, { titles, fields: found }: ColumnMap): Html {
-  const choices = titles.map((title, at): Choice => [String(at + 1), `${at + 1}: ${title}`])
-  const selects = Object.entries(fields).map(([key, { label }]) => {
-    const [name, column] = [prefix + key, String(found[key] ?? '')]
-    const beyond: Choice[] = Number(column) > titles.length ? [[column, column]] : []
-    return field(
-      { typed: { [name]: column }, optional: '' },
-      { name, label: t(label), isOptional: true, choices: [['', t('No column')], ...choices, ...beyond] },
-    )
-  })
+  const selects = Object.entries(fields).map(([key, { label }]) =>
+    columnSelect(prefix + key, t(label), titles, found[key]),
+  )
   return html`<div class="column-selects">${selects}</div>`
 }
 

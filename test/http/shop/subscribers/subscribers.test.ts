@@ -44,9 +44,10 @@ async function postImport(app: TestNode, fields: { [name: string]: string | File
   }
 }
 
-const preview = (app: TestNode, csv: string) =>
-  postImport(app, { file: new File([csv], 'list.csv'), wording: 'Old shop' })
-const upload = async (app: TestNode, csv: string) => (await (await preview(app, csv)).send()).text
+const preview = (app: TestNode, csv: string, kind = 'by-column') =>
+  postImport(app, { file: new File([csv], 'list.csv'), kind })
+const upload = async (app: TestNode, csv: string, kind?: string) =>
+  (await (await preview(app, csv, kind)).send({ wording: 'Old shop' })).text
 
 test('cached pages offer the list only while it is on and mail works', async () => {
   const app = await mailingShop()
@@ -116,8 +117,9 @@ test('the checkout’s box is unchecked, and its request neither delays nor fail
 test('an import takes only consent, and an old export resubscribes nobody', async () => {
   const app = await setUp()
   const shopify = `Email,Accepts Email Marketing\n${email},yes\nbob@example.org,no\nnobody,yes\n`
-  expect(await upload(app, shopify)).toMatch(/Subscribed 1 .* Skipped 2 .* consent: 3, 4/)
+  expect(await upload(app, shopify)).toMatch(/Subscribed 1 .* Skipped 2 .* cells: 4 .* nor unsubscribe: 3 /)
   const exported = (await readAdmin(app, 'subscribers/export')).text
+  expect(exported).toMatch(/^\W?email,/)
   expect(await upload(app, `Email Address,UNSUB_TIME\n${email},2026-01-01 10:00\n`)).toContain(
     'Unsubscribed 1',
   )
@@ -130,29 +132,55 @@ test('staff choose the columns in a preview, and only what it has shown is impor
   const app = await setUp()
   const first = await preview(app, `Mailadres;Toestemming\n${email};ja\nbob@example.org;nee\n`)
   const second = await first.send({ 'column.email': '1' })
-  expect(second.text).toMatch(/No column has the status.* Subscribed 2/)
-  const third = await second.send({ 'column.status': '2' })
-  expect(third.text).toMatch(/Subscribed 1 .* Skipped 1/)
+  expect(second.text).toContain('Choose a status column')
+  const third = await second.send({ 'status.1': '2' })
+  expect(third.text).toMatch(/Choose the effect of each value.* ja 1 .* nee 1 /)
+  expect(third.text).not.toContain('Import this file')
+  const fourth = await third.send({ 'effect.2.1': 'subscribe', 'effect.2.2': 'subscribe' })
+  const fifth = await fourth.send({ 'effect.2.2': 'skip', wording: 'Old shop' })
+  expect(fifth.text).toMatch(/Nothing was imported.* To subscribe 1 .* Skipped 1/)
+  expect((await fifth.send({ kind: 'left' })).text).toContain('Nothing was imported')
+  expect((await fifth.send({ wording: ' ' })).text).toMatch(/say how these people agreed/i)
+  expect((await fifth.send({ 'status.2': '3' })).text).toContain('no such status column')
   expect(await find(app)).toBeUndefined()
-  await third.send()
+  await fifth.send()
   expect((await readAdmin(app, 'subscribers')).json['items']).toMatchObject([{ email, wording: 'Old shop' }])
+})
+
+test('staff must say who is in a file, and one of people who left needs no wording', async () => {
+  const app = await setUp()
+  const csv = `Email\n${email}\n`
+  expect((await preview(app, csv, '')).text).toMatch(/say who is in this file/i)
+  expect((await preview(app, '', 'left')).text).toContain('it is empty')
+  await upload(app, csv, 'agreed')
+  expect(await find(app)).toMatchObject({ status: 'subscribed' })
+  await (await preview(app, csv, 'left')).send()
+  expect(await find(app)).toMatchObject({ status: 'unsubscribed', wording: 'Old shop' })
+})
+
+test('an address that the API gets in both states is never announced as subscribed', async () => {
+  const app = await setUp()
+  const json = { wording, subscribers: [{ email }, { email, status: 'unsubscribed' }] }
+  await fetchFrom(app, '/api/admin/subscribers/import', { headers: asAdmin, json })
+  const { text } = await readAdmin(app, 'events?limit=100')
+  expect(text.match(/subscriber\.\w+/g)).toEqual(['subscriber.unsubscribed'])
 })
 
 test('a preview counts each address once', async () => {
   const rows = ['a@example.org,yes', 'A@example.org,yes', 'b@example.org,yes', 'b@example.org,unsubscribed']
   const { text } = await preview(await setUp(), ['Email,Status', ...rows].join('\n'))
-  expect(text).toContain('Subscribed 1 Unsubscribed 1 Skipped 0')
+  expect(text).toContain('To subscribe 1 To unsubscribe 1 Skipped 0')
 })
 
 test('a preview names the lines whose time of consent is unreadable', async () => {
   const rows = ['a@example.org,2026-05-01 10:00:00', 'b@example.org,1/5/26', 'c@example.org,']
-  const { text } = await preview(await setUp(), ['Email,Confirmed At', ...rows].join('\n'))
+  const { text } = await preview(await setUp(), ['Email,Confirmed At', ...rows].join('\n'), 'agreed')
   expect(text).toMatch(/lose their time of consent.*: 3 /)
 })
 
 test('a campaign service’s file keeps the time of consent, and its own status counts', async () => {
   const app = await setUp()
-  await upload(app, `Email Address,OPTIN_TIME,CONFIRM_TIME\n${email},,2024-03-05 14:22:01\n`)
+  await upload(app, `Email Address,OPTIN_TIME,CONFIRM_TIME\n${email},,2024-03-05 14:22:01\n`, 'agreed')
   expect(await find(app)).toMatchObject({ confirmedAt: '2024-03-05T14:22:01.000Z' })
   await upload(app, `Email,Accepts Marketing,Email Marketing Consent\n${email},true,UNSUBSCRIBED\n`)
   expect(await find(app)).toMatchObject({ status: 'unsubscribed' })

@@ -1,0 +1,35 @@
+/** A merchant imports a campaign service's file. */
+
+import { describe, expect, test } from 'vitest'
+import { stock } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
+import { chromium } from './browser.ts'
+import { follow, inspect } from './merchant.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+const csv = `Email,List status,Global status
+ada@example.org,subscribed,subscribed
+bob@example.org,unsubscribed,subscribed
+eve@example.org,subscribed,inactive
+`
+
+describe('the import of subscribers', needs(chromium), () => {
+  const shop = visitedShop(stock)
+
+  test('asks what an unknown value does', async () => {
+    const { page } = await shop.visit({ viewport: { width: 1280, height: 900 } })
+    await logInToAdmin(page)
+    await page.goto('/admin/subscribers/import')
+    await page.setInputFiles('[name=file]', { name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) })
+    await page.getByLabel('Who is in this file?').selectOption('It depends on a column')
+    await follow(page, 'Show preview')
+    await inspect(page, 'subscribers-values', 'Choose the effect of each value')
+    expect(await page.getByText('Import this file').count()).toBe(0)
+    await page.getByLabel('Global status, inactive').selectOption('Skips the line')
+    await follow(page, 'Update preview')
+    await inspect(page, 'subscribers-preview', 'You can’t undo unsubscribing')
+    await page.getByLabel('How they agreed').fill('Form in our old shop')
+    await follow(page, 'Import this file')
+    await inspect(page, 'subscribers-imported', 'Imported', 'neither subscribe nor unsubscribe: 4')
+  })
+})

@@ -14,6 +14,7 @@ export const command = defineCommand({
     'Repeating the command keeps the shop.',
   examples: [
     'sudo souk init --domain shop.example --currency EUR',
+    'sudo souk init --domain copy.example --restore recovery-file --copy',
     'sudo souk init --domain shop.example --restore recovery-file --take-over',
   ],
   operands: [],

@@ -6,8 +6,8 @@ import { inheritOwner } from '../host/ownership.ts'
 export const command = defineCommand({
   summary: 'inspect a backup, or restore it as a new cluster',
   details:
-    'With --data, it creates the first node of a new cluster: the live ' +
-    'shop with --take-over, or else a --copy.\n' +
+    'With --data, it creates the first node of a new cluster: a --copy, for a rehearsal.\n' +
+    'With --take-over instead, it becomes the live shop, and the old one stops for good.\n' +
     'Start that node as usual, and all others with empty data directories.\n' +
     'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
   examples: [

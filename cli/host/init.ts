@@ -94,7 +94,9 @@ async function checkHost(
     // A node behind a firewall, and without a certificate yet, shows only at port 80.
     const ports = [flags.p2p, settings['SOUK_HTTPS'] ?? ':443', settings['SOUK_HTTP_REDIRECT'] ?? ':80']
     const [isNode, ...web] = await Promise.all(ports.map((port) => canConnect(withPortOf(address, port))))
-    if (isNode)
+    if (copy && (isNode || web.includes(true)))
+      preflight.fail('peers', `${domain} also points at ${address}. Give the copy a name of its own.`)
+    else if (isNode)
       preflight.fail(
         'peers',
         `a node runs at ${address}, so ${domain} would have two shops. ` +
@@ -202,7 +204,9 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   if (flags.restore !== null && host.readFile(restoreRecordName) !== describeRestore(host, flags))
     throw new CliError(
       'this host has a shop, which --restore does not replace. ' +
-        `First run ${host.moveDataCommand} on every host`,
+        (flags.copy
+          ? 'Make the copy on a spare host'
+          : `To give that shop up, first run ${host.moveDataCommand} on every host`),
     )
   host.machine.report('This host has a shop already, and keeps its data.')
   const publicUrl = stored['SOUK_PUBLIC_URL']

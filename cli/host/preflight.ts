@@ -191,8 +191,8 @@ export class Preflight {
       if (hasShop && isNewShop)
         this.fail(
           'backup',
-          `${to} holds a shop. To bring it back, add --restore with its recovery ` +
-            'file, and --take-over, or choose another prefix.',
+          `${to} holds a shop. For a new shop, choose another prefix. Or add --restore with its recovery ` +
+            'file, and --copy to rehearse, or --take-over to replace that shop and stop it for good.',
         )
     } catch (error) {
       this.fail('backup', getErrorMessage(error))

@@ -114,8 +114,8 @@ export const restoreFlags = {
     typed: true,
   },
   'allow-incomplete': { help: 'restore what is intact if an object is missing or damaged', typed: true },
-  'take-over': { help: 'make it the live shop, which stops the cluster that it replaces', typed: true },
   copy: { help: 'make it a copy, which sends nothing and writes no backups', typed: true },
+  'take-over': { help: 'make it the live shop, which stops the cluster that it replaces', typed: true },
 } as const satisfies FlagTable
 
 /**
@@ -128,9 +128,8 @@ export function chooseCopy({
 }: Pick<FlagValues<typeof restoreFlags>, 'takeOver' | 'copy'>): boolean {
   if (takeOver !== copy) return copy
   throw new UsageError(
-    'add either --take-over, to make this the live shop and stop the ' +
-      'old one, or --copy, for a rehearsal or a ' +
-      'staging shop that sends nothing',
+    'add either --copy, for a rehearsal or a staging shop that sends nothing, ' +
+      'or --take-over, to make this the live shop and stop the old one for good',
   )
 }
 

@@ -32,8 +32,14 @@ export function formatRecoveryFile(settings: Variables): string {
       'Without it, no backup can be read.',
     '# With it, anybody can read them, and take over the shop.',
     '#',
-    `# To restore:         sudo souk init --domain ${domain} --restore THIS_FILE --take-over`,
-    '# To decrypt by hand: age --decrypt --identity THIS_FILE BACKUP',
+    '# To rehearse, run this on a spare host with a name of its own. The live shop is not affected.',
+    `#   sudo souk init --domain copy.${domain} --restore THIS_FILE --copy`,
+    '#',
+    '# Only after a disaster, run this. It stops the live shop for good, and mails real customers.',
+    `#   sudo souk init --domain ${domain} --restore THIS_FILE --take-over`,
+    '#',
+    '# To decrypt a backup by hand:',
+    '#   age --decrypt --identity THIS_FILE BACKUP',
     '#',
     ...Object.keys(others)
       .toSorted()

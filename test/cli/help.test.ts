@@ -21,6 +21,12 @@ describe.each([...commands])('%s', (name, command) => {
     expect(formatCommandHelp(name, command)).toContain(examples[0]?.split('  ')[0])
     expect(await formatOverview()).toContain(command.summary)
   })
+
+  test('shows the harmless example before the one that can’t be undone', () => {
+    expect(command.examples[0]).not.toMatch(/--(yes|confirm|revoke)/)
+    expect(/--copy|--take-over/.exec(command.examples.join())?.[0]).not.toBe('--take-over')
+    expect(/--copy|--take-over/.exec(formatCommandHelp(name, command))?.[0]).not.toBe('--take-over')
+  })
 })
 
 describe('a command line', () => {

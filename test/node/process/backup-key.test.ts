@@ -117,3 +117,12 @@ test('a recovery file survives an editor, but no change, and has a new code for 
   for (const name of ['SOUK_SMTP_URL_FILE', 'SOUK_BACKUP_TO', 'SOUK_BACKUP_KEEP_DAYS', 'SOUK_ADMIN_HTTP'])
     expect(readCode({ [name]: 'new' })).not.toBe(readCode({}))
 })
+
+test('a recovery file first offers a copy under another name, and warns before the takeover', () => {
+  const text = formatRecoveryFile({ ...settings, SOUK_PUBLIC_URL: 'https://shop.example' })
+  expect(text.match(/souk init .*/g)).toEqual([
+    'souk init --domain copy.shop.example --restore THIS_FILE --copy',
+    'souk init --domain shop.example --restore THIS_FILE --take-over',
+  ])
+  expect(text).toMatch(/stops the live shop for good[^]*--take-over/)
+})

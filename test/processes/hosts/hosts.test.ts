@@ -315,7 +315,9 @@ test('init restores a backup once, and never over a shop', requirements, async (
   await a.init()
   await a.souk('key', 'before', '--role', 'reader')
   await a.souk('backup', restore)
-  await expect(b.init({ restore })).rejects.toThrow('add either --take-over')
+  await expect(b.init({ restore })).rejects.toThrow('add either --copy')
+  await expect(a.init({ restore, copy: true })).rejects.toThrow(/Make the copy on a spare host$/)
+  await expect(b.init({ restore, copy: true })).rejects.toThrow('Give the copy a name of its own')
   await expect(a.init({ restore, takeOver: true })).rejects.toThrow('--restore does not replace')
   await a.machine.control('stop')
 

@@ -116,6 +116,12 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   const image = await request('/api/admin/images', readFileSync(join(root, 'docs/storefront.png')))
   await request((JSON.parse(image) as { src: string }).src)
   await expectArchivedInvoice(url)
+  const registration = await fetch(`${url}/api/accounts`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ email: 'ada@example.org', password: 'thisismypassword' }),
+  })
+  expect(await registration.text()).toContain('too easy to guess')
   await request('/api/admin/month-end')
   await command('export', 'orders')
   // A node takes one backup at a time.

@@ -44,6 +44,8 @@ test('the admin token creates the first owner once, and rescues a locked-out one
   expect((await first.get('/admin')).text).toContain('Create your owner account')
   const form = { name: 'Ada', email: toEmail('Ada'), password }
   expect((await first.post('/admin/staff/owner', { ...form, password: 'short' })).status).toBe(400)
+  const leaked = { password: 'ThisIsMyPassword' }
+  expect((await first.post('/admin/staff/owner', { ...form, ...leaked })).text).toContain('too easy to guess')
   expect((await first.post('/admin/staff/owner', form)).status).toBe(303)
   expect((await first.get('/admin/profile')).text).toContain(form.email)
   expect((await fetchFrom(app, '/admin/login')).text).not.toMatch(/name="token"|admin-menu/)
@@ -56,6 +58,7 @@ test('the admin token creates the first owner once, and rescues a locked-out one
   const token = readToken((await rescuer.post(`/admin/staff/${id}/reset`, {})).text)
   expect(await isLoggedIn(first)).toBe(false)
   expect((await logIn(app, 'Ada')).response.status).toBe(401)
+  expect((await first.post('/admin/new-password', { token, ...leaked })).text).toContain('too easy to guess')
   await first.post('/admin/new-password', { token, password: 'another long password' })
   expect(await isLoggedIn(first)).toBe(true)
 })
@@ -271,6 +274,7 @@ test('a new password needs the current one, and it and “Log out everywhere” 
   expect(await change({ password })).toBe(400)
   expect(await change({ current: password, password })).toBe(401)
   expect(await change({ current: next.password, password: 'password1234' })).toBe(400)
+  expect(await change({ current: next.password, password: 'ThisIsMyPassword' })).toBe(400)
   expect(await isLoggedIn(third)).toBe(true)
   await client.post('/admin/profile/log-out', {})
   expect(await isLoggedIn(client)).toBe(false)

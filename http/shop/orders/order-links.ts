@@ -17,7 +17,7 @@ export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
 /**
  * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and
  * the invoices: a `payment` token also reaches the provider, and anybody who knows the order's number and
- * email address.
+ * email address, so it shows only `toPublicOrder`.
  */
 export type LinkScope = 'order' | 'payment'
 

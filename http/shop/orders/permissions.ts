@@ -47,7 +47,7 @@ export function requireChange(staff: Staff, to: OrderChange['to']): void {
 }
 
 /** Returns an order without its discount code. The amount stays. */
-export function omitDiscountCode(order: OrderRecord): OrderRecord {
+function omitDiscountCode(order: OrderRecord): OrderRecord {
   return order.quote?.discountCode ? { ...order, quote: { ...order.quote, discountCode: null } } : order
 }
 

@@ -12,6 +12,7 @@ import type { FormValues } from '../../core/ui/forms/fields.ts'
 import { defineAdminSlot, defineVisitorSlot } from '../../core/ui/html-slots.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import type { OrderAccess } from './storefront/access.ts'
+import type { Challenge } from './storefront/challenge.ts'
 
 /** An order on its admin page. `paymentRecord` is null if no gateway plays a part, or no voter responds. */
 export type AdminOrder = OrderReadResult & { readonly paymentRecord: PaymentRecord | null }
@@ -58,9 +59,13 @@ export const shopperOrderViews = defineSlot<{
 }>()
 
 /** The argument of a handler for an order that a visitor has found by its number and e-mail address. */
-export type LookupVisit = Visit & { readonly found: OrderReadResult }
+export type LookupVisit = Visit & {
+  /** Has only the fields of `toPublicOrder`. */
+  readonly found: OrderReadResult
+  readonly challenge: Challenge
+}
 
-/** Responds to a lookup instead of `foundOrderView`. Only the first part is used. */
+/** Responds to a lookup instead of `foundOrderView`, if it has a challenge. Only the first part is used. */
 export const lookupResponses = defineSlot<{
   readonly respond: (visit: LookupVisit, typed: FormValues) => PageResult
 }>()

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { getAmountDue } from '../../../node/shop/orders/ledger/ledger.ts'
-import { omitPersonalData } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
@@ -12,6 +11,7 @@ import { writeProblems } from '../../core/routes/problems.ts'
 import { pickFields, responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { isCurrentLink, getOrderLinks } from '../orders/order-links.ts'
+import { toPublicOrder } from '../orders/public-order.ts'
 import { orderResponse } from '../orders/schemas.ts'
 import { serializeOrder } from '../orders/serializers.ts'
 import { describeMethod } from './actions.ts'
@@ -79,12 +79,13 @@ export const paymentRoutes = [
       const { node } = shop
       const orderLinks = getOrderLinks(shop)
       const claims = orderLinks.verify(context.req.param('reference') ?? '')
-      const order = claims?.scope === 'payment' ? (await node.orders.get(claims.id)).order : null
+      const order =
+        claims?.scope === 'payment' ? toPublicOrder((await node.orders.get(claims.id)).order) : null
       if (claims === null || order === null || !isCurrentLink(claims, order))
         throw new SoukError('not-found', 'this payment reference is invalid or has expired')
       const currency = node.catalog.currency()
       return {
-        ...pickFields(visibleOrderSchema, serializeOrder(omitPersonalData(order), currency)),
+        ...pickFields(visibleOrderSchema, serializeOrder(order, currency)),
         order: order.id,
         due: serializeMoney(getAmountDue(order), currency),
         ...orderLinks.returnUrls(order),

@@ -9,7 +9,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
 import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
-import { omitDiscountCode } from '../permissions.ts'
+import { toPublicOrder } from '../public-order.ts'
 import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
@@ -34,8 +34,8 @@ export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAc
   const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
   if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
-  const { contact: _contact, note: _note, ...anonymous } = omitDiscountCode(found.order)
-  return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, id: link.id } }
+  const order = scope === 'order' ? found.order : toPublicOrder(found.order)
+  return { found: { ...found, order }, link: { scope, id: link.id } }
 }
 
 /** Returns the order in the path, by the session or else by the link. Null if neither opens it. */

@@ -14,9 +14,11 @@ import { unchecked, shopperForm } from '../../../core/ui/forms/shopper-form.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { ownEmail } from '../../accounts/storefront/components.ts'
+import { isLinkable } from '../order-links.ts'
 import { paymentNotice } from '../payment/notices.ts'
-import { omitDiscountCode } from '../permissions.ts'
+import { toPublicOrder } from '../public-order.ts'
 import { lookupResponses } from '../slots.ts'
+import { createChallenge } from './challenge.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
 
 const numberLengthMax = 40
@@ -40,29 +42,27 @@ export function lookupForm(
 
 /**
  * Finds an order by its number and email. The email is required because order numbers are guessable.
+ * Others may know both, so only the public view leaves this function.
  * @throws `not-found` for a wrong number and a wrong email alike
  */
-async function findOrder({ node }: AppContext, typed: FormValues): Promise<OrderReadResult> {
+async function findOrder({ node }: AppContext, typed: FormValues) {
   const number = (typed['number'] ?? '').replaceAll(/\s/g, '').toUpperCase().slice(0, numberLengthMax)
   const email = toComparableEmail((typed['email'] ?? '').slice(0, 254))
   const { items, stale } = await node.orders.list({ number, limit: 1 })
-  const [order] = items
+  const order = items.find(isLinkable)
   if (email === '' || order?.contact?.email === undefined || toComparableEmail(order.contact.email) !== email)
     throw new SoukError('not-found', 'there is no such order')
-  return { order, stale }
+  return { found: { order: toPublicOrder(order), stale }, challenge: createChallenge(order) }
 }
 
-/**
- * Renders an order that was found by its number and email. Others may know both, so it is read-only and
- * omits the recipient and the discount code.
- */
+/** Renders the public view of an order that was found by its number and email. It is read-only. */
 export function foundOrderView(shop: AppContext, found: OrderReadResult, documents: Html | '' = ''): View {
   const { i18n } = shop
   const { order } = found
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-    ${orderContents(shop, { ...omitDiscountCode(order), lineMetadata: undefined })}
-    ${orderHistory(i18n, order)} ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
+    ${orderContents(shop, order)} ${orderHistory(i18n, order)}
+    ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
   </section>`
   return { title: order.number ?? '', body }
 }
@@ -72,9 +72,10 @@ const form = shopperForm({
   async run(values, visit) {
     const { shop, context, typed } = visit
     const address = shop.clientIps.of(context)
-    const found = await shop.attempts.withOrderNumber(address, () => findOrder(shop, values))
+    const { found, challenge } = await shop.attempts.withOrderNumber(address, () => findOrder(shop, values))
     const [other] = lookupResponses.list(shop)
-    return other === undefined ? foundOrderView(shop, found) : await other.respond({ ...visit, found }, typed)
+    if (other === undefined || challenge === null) return foundOrderView(shop, found)
+    return await other.respond({ ...visit, found, challenge }, typed)
   },
   errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },
   view(fields, { shop, message }) {

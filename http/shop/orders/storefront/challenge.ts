@@ -1,0 +1,31 @@
+/** The question that a visitor must answer after a lookup, to see more than the public view of the order. */
+
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
+
+/** The fields that can be asked for, by preference. Not every address has a postal code. */
+const fields = ['postalCode', 'address', 'name'] as const
+/** The length limit of an answer, in characters. */
+export const proofLengthMax = 1_000
+
+/** Asks for one field of an order's address, without revealing it. The caller limits the attempts. */
+export type Challenge = {
+  readonly field: (typeof fields)[number]
+  readonly accepts: (proof: string) => boolean
+}
+
+function fold(text = ''): string {
+  return toPlainText(text)
+    .toLowerCase()
+    .replace(/[\s\p{P}]/gu, '')
+}
+
+/** Returns the challenge for the recipient, or else for the buyer. Null if the order names neither. */
+export function createChallenge({ contact = {} }: OrderRecord): Challenge | null {
+  for (const address of [contact, contact.billingAddress ?? {}]) {
+    const field = fields.find((name) => fold(address[name]) !== '')
+    if (field !== undefined)
+      return { field, accepts: (proof) => fold(proof.slice(0, proofLengthMax)) === fold(address[field]) }
+  }
+  return null
+}

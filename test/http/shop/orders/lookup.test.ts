@@ -1,0 +1,104 @@
+/** What somebody sees who knows only an order's number and e-mail address. */
+
+import { expect, test, vi } from 'vitest'
+import { toPublicOrder } from '../../../../http/shop/orders/public-order.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { buyer, buyerContact, buyLamps, configure } from '../../../fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { Shopper } from '../../../fixtures/shopper.ts'
+
+const { email } = buyerContact
+const secrets = /secret[-\w]*|Mustermann|Heidestraße|\b51147\b/g
+
+async function setUp() {
+  const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
+  const { app } = await stockedShop({ http })
+  await configure(app)
+  const { id, number } = await buyLamps(app, { isPaid: false })
+  await app.node.orders.change(id, { to: 'shipped' })
+  const { order } = await app.node.orders.get(id)
+  const visitor = new Shopper(app)
+  const lookUp = (fields = {}) => visitor.post('/find-order', { number, email, ...fields })
+  const token = /reference=([\w.-]+)/.exec((await lookUp()).text)![1]!
+  return { app, order, visitor, lookUp, token }
+}
+
+/** Fills every field that is not for others, and one that a later release may add. */
+function addSecrets(order: OrderRecord): OrderRecord {
+  const later = { later: 'secret-later' }
+  const discountCode = { id: 1, code: 'secret-code', value: { type: 'free-shipping' } } as const
+  const items = {
+    lines: order.lines.map((line) => ({ ...line, ...later })),
+    total: order.total,
+    quote: { ...order.quote!, ...later, discountCode },
+  }
+  const byStaff = { by: 'admin', name: 'secret-staff', reference: 'secret-reference' } as const
+  const tracking = {
+    carrier: 'DHL',
+    tracking: 'JJD0001',
+    url: 'https://carrier.example/?zip=51147',
+    additionalTracking: ['https://carrier.example/secret-box'],
+  }
+  return {
+    ...order,
+    ...items,
+    ...later,
+    bodyHash: 'secret-hash',
+    note: 'secret-note',
+    metadata: { gift: 'secret-message' },
+    editedMetadata: { gift: 'secret-edit' },
+    staffMetadata: { risk: 'secret-risk' },
+    lineMetadata: [{ Engraving: 'secret-engraving' }],
+    holds: ['disputed'],
+    tracking: { 1: tracking },
+    history: order.history.map((entry) => ({ ...entry, ...later, ...byStaff, previous: items })),
+  }
+}
+
+test('the public view has only the fields that it names, at every depth', async () => {
+  const view = toPublicOrder(addSecrets((await setUp()).order))
+  expect(JSON.stringify(view).match(secrets)).toBeNull()
+  expect(view.holds).toEqual([])
+})
+
+test('a lookup, and all that its payment link opens, show only the public view', async () => {
+  const { app, order: stored, visitor, lookUp, token } = await setUp()
+  const order = addSecrets(stored)
+  vi.spyOn(app.node.orders, 'get').mockResolvedValue({ order, stale: false })
+  vi.spyOn(app.node.orders, 'list').mockResolvedValue({ items: [order], next: null, stale: false })
+  const open = (path: string) => visitor.open(`/orders/${order.id}${path}token=${token}`)
+  const responses = {
+    lookup: await lookUp(),
+    wrongProof: await lookUp({ invoice: 'INV-000001', proof: '1' }),
+    order: await open('?'),
+    confirmation: await open('?new=true&paying=1&'),
+    pay: await open('/pay?'),
+    api: await visitor.open(`/api/payments/${token}`),
+    withdrawal: await visitor.open(`/withdraw?order=${order.number}`),
+  }
+  for (const [name, { text }] of Object.entries(responses)) {
+    expect(text, name).toContain(order.number)
+    expect.soft(text.match(secrets), name).toBeNull()
+  }
+  expect(responses.lookup.text).toContain('JJD0001')
+  expect((await open('/invoices/INV-000001/pdf?')).text).not.toContain('%PDF')
+})
+
+test('an erasure ends the lookup, also while the order is open', async () => {
+  const { app, lookUp } = await setUp()
+  const { number } = await buyLamps(app, { isPaid: false })
+  await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email } })
+  expect((await lookUp({ number })).status).toBe(404)
+})
+
+test('a document needs a proof also if the order has no recipient', async () => {
+  const { app, order, lookUp } = await setUp()
+  const isOpened = async (contact: OrderRecord['contact'], proof: string): Promise<boolean> => {
+    const page = { items: [{ ...order, contact }], next: null, stale: false }
+    vi.spyOn(app.node.orders, 'list').mockResolvedValue(page)
+    return (await lookUp({ invoice: 'INV-000001', proof })).text.includes(buyer.address)
+  }
+  expect(await isOpened({ email, billingAddress: buyer }, buyer.postalCode)).toBe(true)
+  expect(await isOpened({ email, billingAddress: buyer }, '')).toBe(false)
+  expect(await isOpened({ email }, '')).toBe(false)
+})

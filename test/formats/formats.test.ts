@@ -178,7 +178,8 @@ describe('formats', () => {
   it('keeps the bytes and the hashes of cart documents', async () => {
     const cart = CartDocument.create({ clientId: 1, lineage: '0123456789abcdef' })
     const writer = writerId(user, 'first start', 0)
-    const [lamp, desk] = [variantId('lamp'), variantId('desk')]
+    const lamp = variantId('lamp')
+    const desk = variantId('desk')
     const add = { kind: 'add', variant: lamp, quantity: 2, metadata: { wrap: 'red' } } as const
     cart.edit(add, writer, requestKey(user, 'key', add))
     const { tags, dots } = cart.checkout()
@@ -276,10 +277,8 @@ describe('formats', () => {
       fencing: fencingRecordSchema,
     })
     const id = { origin: 'a'.repeat(32) as ClusterId, cluster: 'b'.repeat(32) as ClusterId }
-    const [upload, range] = [
-      { index: 1, atMs: 2, upload: 3 },
-      { from: 1, through: 2 },
-    ]
+    const upload = { index: 1, atMs: 2, upload: 3 }
+    const range = { from: 1, through: 2 }
     const stems = {
       full: formatStem(id, 'full', { ...upload, parts: 4, changedIndex: 5, changedAtMs: 6, erasedIndex: 7 }),
       part: formatStem(id, 'part', { ...upload, number: 4 }),

@@ -64,7 +64,8 @@ test.for([
 )
 
 test('a node that was killed before its first checkpoint is not taken for an older one', () => {
-  const [live, copy] = [temporaryDirectory(), temporaryDirectory()]
+  const live = temporaryDirectory()
+  const copy = temporaryDirectory()
   using _ = closing(openStores(live, options()))
   cpSync(live, copy, { recursive: true })
   expect(() => openStores(copy, options()).close()).not.toThrow()

@@ -8,8 +8,7 @@ import { z } from 'zod'
 import { dayMs } from '../../util/durations.ts'
 
 /**
- * Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator
- * must decide.
+ * The calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide.
  */
 export const calendarSchema = z.object({
   offsetMs: z.int(),
@@ -61,7 +60,8 @@ export type ClockReadings = {
  */
 function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
   const sorted = wallsMs.toSorted((one, other) => one - other)
-  const [low, high] = [sorted[(sorted.length - 1) >> 1]!, sorted[sorted.length >> 1]!]
+  const low = sorted[(sorted.length - 1) >> 1]!
+  const high = sorted[sorted.length >> 1]!
   return Math.abs(low - calendarMs) <= Math.abs(high - calendarMs) ? low : high
 }
 

@@ -11,7 +11,8 @@ import { Worker } from 'node:worker_threads'
 /** A thread takes 6 MB, so all but the first end after this long without work. */
 const spareIdleMs = 30_000
 /** The values of a thread's shared slot, other than the descriptor that it is flushing. */
-const [idle, ended] = [-1, -2]
+const idle = -1
+const ended = -2
 
 /**
  * A script instead of a module, because loading a file would need libuv's pool, and a TypeScript compiler per

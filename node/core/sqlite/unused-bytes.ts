@@ -107,7 +107,8 @@ export type DatabaseFile = { readonly descriptor: number; readonly pageSizeBytes
  */
 export function zeroUnusedBytes(file: DatabaseFile, pageNumbers: readonly number[]): boolean {
   const { descriptor, pageSizeBytes } = file
-  const [page, zeros] = [Buffer.alloc(pageSizeBytes), Buffer.alloc(pageSizeBytes)]
+  const page = Buffer.alloc(pageSizeBytes)
+  const zeros = Buffer.alloc(pageSizeBytes)
   let hasWritten = false
   for (const number of pageNumbers) {
     const offset = (number - 1) * pageSizeBytes

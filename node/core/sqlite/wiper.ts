@@ -56,7 +56,8 @@ export class Wiper {
    * the disk.
    */
   async prefetch(): Promise<void> {
-    const [descriptor, buffer] = [this.#descriptor, this.#buffer]
+    const descriptor = this.#descriptor
+    const buffer = this.#buffer
     if (descriptor === null || buffer === null) return
     const position = this.#wipedThrough * (buffer.length / pagesPerStep)
     // The step reads the same bytes, and reports any error.

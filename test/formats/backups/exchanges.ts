@@ -87,7 +87,8 @@ export async function openShopAt(
   { gateways, speed = 1, seed = nowMs / 100_000 }: ShopOptions = {},
 ) {
   const cluster = newCluster({ nodes: 1, seed, gateways })
-  const [host, loaded] = [cluster.host('n1'), [await installExport(extension)]]
+  const host = cluster.host('n1')
+  const loaded = [await installExport(extension)]
   const handleEvent: TestNode['app']['handleEvent'] = (...call) => app.app.handleEvent(...call)
   host.ports = { ...host.ports, extensionCode: { loaded, handleEvent } }
   await cluster.runFor(nowMs - wallStartMs)

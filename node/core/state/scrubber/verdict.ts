@@ -45,7 +45,8 @@ export function evaluateRange(rounds: readonly Round[]): Verdict {
  */
 function differs(rounds: readonly Round[], digest: Digest): boolean {
   const positions = rounds.map(({ own }) => own.position)
-  const [from, through] = [Math.min(...positions), Math.max(...positions)]
+  const from = Math.min(...positions)
+  const through = Math.max(...positions)
   const held = rounds.map(({ voters }) =>
     [...voters.values()].flatMap((sample) => (sample?.digest === digest ? [sample.position] : [])),
   )

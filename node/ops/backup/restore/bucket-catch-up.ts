@@ -62,7 +62,8 @@ function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
   const first = entries.findIndex(({ index, term }) => index > log.lastIndex() || log.termAt(index) !== term)
   if (first < 0) return
   const append = entries.slice(first)
-  const [{ index }, { term }] = [append[0]!, append.at(-1)!]
+  const { index } = append[0]!
+  const { term } = append.at(-1)!
   log.persist({
     hardState: term > log.hardState().term ? { term, vote: null } : null,
     truncateFrom: index <= log.lastIndex() ? index : null,

@@ -161,7 +161,9 @@ class Restore {
   }
 
   async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
-    const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
+    const reader = this.#reader
+    const ports = this.#ports
+    const { toMs, checksAll } = this.#choice
     const onDamage = this.#onDamage.bind(this)
     const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
@@ -285,7 +287,8 @@ class Restore {
     const names = new Set([...listed, ...copies.keys(), ...used.difference(absent)])
     const { size } = used.difference(names)
     if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
-    const [listedNames, unusable] = [new Set(listed), [] as ImageName[]]
+    const listedNames = new Set(listed)
+    const unusable = [] as ImageName[]
     let count = 0
     await mapConcurrently(names, concurrentRequestsMax, async (name) => {
       const file = await this.#reader.read(copies.get(name) ?? [], formatImageStem(origin, name))
@@ -326,7 +329,8 @@ class Restore {
         if (!isReadable(backup)) continue
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
         // A long outage of the bucket leaves such a gap too, so it is no failure.
-        const [{ index, atMs }, next] = [findReach(each, backup), each.full[position + 1]]
+        const { index, atMs } = findReach(each, backup)
+        const next = each.full[position + 1]
         if (
           next !== undefined &&
           index < next.changedIndex &&

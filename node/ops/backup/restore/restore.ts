@@ -151,7 +151,8 @@ function clearCartRow(row: CartRow, random: Random): CartRow {
 
 /** Merges two replicas of a cart that diverged during a partition. */
 function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
-  const [document, added] = [loadCartRow(one, random), loadCartRow(other, random)]
+  const document = loadCartRow(one, random)
+  const added = loadCartRow(other, random)
   document.merge(added.encode())
   return {
     ...one,

@@ -86,7 +86,8 @@ test.each([weeksMs, -weeksMs])(
   async (aheadMs) => {
     await shop(async (cluster) => {
       const host = cluster.hosts[2] as Host
-      const [gone, stays] = [await guestWithCart(cluster, host), await guestWithCart(cluster, host)]
+      const gone = await guestWithCart(cluster, host)
+      const stays = await guestWithCart(cluster, host)
       expect((await request(cluster, host, 'DELETE', '/api/session', gone.token)).status).toBe(204)
       await cluster.runFor(2_000)
       for (const clockMs of [aheadMs, 0]) {

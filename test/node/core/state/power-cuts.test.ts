@@ -166,7 +166,8 @@ test('catalog changes, log compaction and heartbeats block for no fsync', async 
   await cluster.runFor(5_000)
   let blocking = 0
   for (const connection of Object.values(host.stores.connections)) {
-    const [transaction, run] = [connection.transaction.bind(connection), connection.run.bind(connection)]
+    const transaction = connection.transaction.bind(connection)
+    const run = connection.run.bind(connection)
     connection.flush = () => void (blocking += 1)
     connection.transaction = (work, durability) => {
       if (!connection.database.inTransaction && durability?.isFlushed !== false) blocking += 1

@@ -90,7 +90,8 @@ test(
   'a snapshot replaces the file under a report, which fails, and the next one reads the new rows',
   { tags: 'scale' },
   async () => {
-    const [from, to] = [setUp(), setUp()]
+    const from = setUp()
+    const to = setUp()
     from.put('new')
     const running = to.endless()
     await to.run()
@@ -102,7 +103,8 @@ test(
 )
 
 test('reports run while a snapshot waits for a long reader', { tags: 'scale' }, async () => {
-  const [from, to] = [setUp(), setUp()]
+  const from = setUp()
+  const to = setUp()
   const waiting = vi.spyOn(SnapshotThreads.prototype, 'waitForReaders')
   onTestFinished(() => waiting.mockRestore())
   const reader = Promise.withResolvers<void>()

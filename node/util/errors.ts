@@ -158,3 +158,11 @@ export function assert(condition: unknown, why: string): asserts condition {
 
 /** The message of `precondition-failed` for a revision that is no longer current. */
 export const staleRevisionMessage = 'somebody else has changed this since you read it'
+
+/** Returns whether an error comes from this node's storage, such as a full disk or a lock, and not a rule. */
+export function isStorageFailure(error: unknown): boolean {
+  if (isSoukError(error)) return error.code === 'disk-full'
+  // `translateError` has turned the SQLite errors that a rule can cause into others.
+  const { code } = (error ?? {}) as { code?: unknown }
+  return error instanceof StorageError || (typeof code === 'string' && code.startsWith('SQLITE_'))
+}

@@ -13,6 +13,8 @@ import { releases } from './releases.ts'
 
 /** Returns a recorded body with the changes that were made on purpose since its release. */
 function addChanges(version: string, { route, body }: Exchange): unknown {
+  if (version === '1.0.0-rc.2' && route === 'GET /api/admin/subscribers/export')
+    return (body as { Email: string }[]).map(({ Email: email, ...others }) => ({ email, ...others }))
   if (version !== '1.0.0-rc.1') return body
   if (route === 'GET /api/admin/month-end?month=2026-01') {
     // The balances are now those of January 31. S-000004 was paid, and another order was placed, in February.

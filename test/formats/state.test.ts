@@ -1,6 +1,6 @@
 /**
- * Shows the shape of the rows. A changed value is only a changed rule, but the previous release must be able to
- * read a changed shape, and must compute the same state digest from the same rows.
+ * Shows the shape of the rows. A changed value is only a changed rule, but the previous release must be able
+ * to read a changed shape, and must compute the same state digest from the same rows.
  */
 
 import { expect, test } from 'vitest'

@@ -194,7 +194,6 @@ export const pureFiles = [
   'core/log/compaction',
   'core/log/feature-level',
   'core/log/outcome',
-  'core/state/entries',
   'core/state/scrubber/verdict',
   'core/state/state-digest',
   'ops/backup/scheduler-choice',

@@ -20,8 +20,8 @@ import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop = new RegExp(
-  String.raw`(schema|settings/migrations)\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
-    '/(recover|recovery|(bucket-)?restore|open|' +
+  String.raw`(schema|table-schemas|settings/migrations)\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
+    '/(recover|recovery|(bucket-)?restore|open|renumbering|' +
     String.raw`integrity-thread|free-pages|(month|balance)-report)\.ts$`,
 )
 /** Tables with a small fixed bound on their rows. */
@@ -84,6 +84,9 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   for (const filter of [{}, { kind: 'invoice' as const }, { number: 'INV-1' }, { order: orderId(1) }])
     for (const oldest of [true, false]) shop.invoices.page({ ...filter, oldest, limit: 1 })
   summarize(shop, '2020')
+  for (const [table, { key }] of Object.entries(shop.layout.columns))
+    shop.changesets.store([{ table, columns: key.join(), put: [], deleted: [key.map(() => 0)] }])
+  shop.changesets.store([{ table: 'sold', columns: 'tag,log_index', put: [['tag', 1]] }])
   for (const table of shop.ranges.tables()) {
     const keys = shop['connection']
       .all<{ pk: number }>(`PRAGMA table_info("${table}")`)
@@ -95,6 +98,8 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   }
 }
 
+const bindTriggerRows = (sql: string): string => sql.replaceAll(/\b(new|old)\.\w+/gi, '?')
+
 function listTriggerStatements(database: Database.Database): string[] {
   const triggers = database
     .prepare<[], string>("SELECT sql FROM sqlite_schema WHERE type = 'trigger'")
@@ -102,7 +107,7 @@ function listTriggerStatements(database: Database.Database): string[] {
     .all()
   return triggers
     .flatMap((sql) => (/\bBEGIN\b(.*);\s*END$/s.exec(sql)?.[1] ?? sql).split(';'))
-    .map((sql) => sql.replaceAll(/--.*/g, '').replaceAll(/\b(new|old)\.\w+/gi, '?'))
+    .map((sql) => bindTriggerRows(sql.replaceAll(/--.*/g, '')))
 }
 
 const normalize = (sql: string): string => sql.replaceAll(/\s+/g, ' ').replaceAll('+?', '?').trim()
@@ -117,6 +122,9 @@ test('no statement scans or sorts a table that grows', async () => {
   const written = repositoryFiles()
     .filter((path) => /^node\/.*\.ts$/.test(path) && !offTheEventLoop.test(path))
     .flatMap((path) => findStatements(readFileSync(join(root, path), 'utf8')))
+    // Of a trigger, only the body has a plan.
+    .filter((sql) => !/^(UPDATE OF|CREATE TEMP TRIGGER) /.test(sql))
+    .map(bindTriggerRows)
   const statements = new Set(
     [...written, ...built, ...databases.flatMap(listTriggerStatements)].map(normalize),
   )

@@ -67,7 +67,9 @@ export function staleRevision(revision: number): ApplyOutcome<never> {
   return failed('precondition-failed', staleRevisionMessage, { revision })
 }
 
-/** Returns the outcome of a command that threw. Only the primary's log has the error, which may quote data. */
+/**
+ * Returns the outcome of a command that threw. Only the primary's log has the error, which may quote data.
+ */
 export function ruleFailed(): ApplyOutcome<never> {
   return failed('internal', 'the change has failed because of an error in Souk; nothing was changed', {
     isUnchanged: true,

@@ -41,7 +41,9 @@ export class ProposalBatcher {
     this.#options = options
   }
 
-  /** Queues a request. Whoever takes it settles the promise. It rejects with `overloaded` if too many wait. */
+  /**
+   * Queues a request. Whoever takes it settles the promise. It rejects with `overloaded` if too many wait.
+   */
   add(request: CommandRequest): Promise<Appended> {
     if (this.#held.length >= heldMax || this.#sizeBytes >= heldSizeBytesMax)
       return Promise.reject(overloaded('too many commands are waiting'))

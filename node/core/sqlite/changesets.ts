@@ -33,7 +33,7 @@ export type Changeset = z.infer<typeof changesetSchema>
 type TableChanges = Changeset[number]
 
 /**
- * An SQL trigger, such as `{ after: 'DELETE ON accounts', run: 'DELETE FROM notes WHERE id = old.id' }`. It
+ * An SQL trigger, such as `{ after: 'DELETE ON pages', run: 'DELETE FROM notes WHERE id = old.id' }`. It
  * is a rule, so it belongs to the release and not to the file, and it does not fire for a stored changeset.
  */
 export type Trigger = { readonly after: string; readonly when?: string; readonly run: string }

@@ -1,4 +1,4 @@
-import { SoukError, assert } from '../../util/errors.ts'
+import { SoukError, assert, isStorageFailure } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import {
   unsupported,
@@ -10,7 +10,6 @@ import {
 } from '../log/commands.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
-import { isStorageFailure } from '../sqlite/connection.ts'
 
 function invalidCommand(path: readonly PropertyKey[], reason: string): SoukError {
   return new SoukError('invalid-request', `not a valid command: ${['body', ...path].join('.')}: ${reason}`)

@@ -20,7 +20,7 @@ const requestTimeoutMs = 2_000
  * A voter whose state diverges again this soon after a repair stays halted, because the cause evidently
  * persists.
  */
-export const repairCooldownMs = 30 * 60_000
+const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
   rpc: RpcRouter

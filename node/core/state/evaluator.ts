@@ -1,10 +1,17 @@
-/** Runs commands on the primary, and turns each into the data of a log entry. See "Evaluating" in README.md. */
+/**
+ * Runs commands on the primary, and turns each into the data of a log entry. See "Evaluating" in README.md.
+ */
 
 import type { Environment } from '../../util/environment.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { isSoukError, isStorageFailure } from '../../util/errors.ts'
 import { isRandomCommandId } from '../../util/ids.ts'
 import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/commands.ts'
 import type { Command, CommandEvaluator, CommandRequest, Evaluation, LogView } from '../log/commands.ts'
+import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
+import type { LogPosition } from '../log/pending.ts'
+import { runCommand } from './apply.ts'
+import type { CommandTable } from './commands.ts'
+import type { CrashGuard } from './crash-guard.ts'
 import {
   decodeEntry,
   encodeEntry,
@@ -12,17 +19,11 @@ import {
   isLargeEntry,
   readChangeset,
   type EntryData,
-} from '../log/entry.ts'
-import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
-import type { LogPosition } from '../log/pending.ts'
-import { isStorageFailure } from '../sqlite/connection.ts'
-import { runCommand } from './apply.ts'
-import type { CommandTable } from './commands.ts'
-import type { CrashGuard } from './crash-guard.ts'
+} from './entry.ts'
 import type { ShopDatabase } from './shop.ts'
 import { checkState } from './state-digest.ts'
 
-/** A batch ends once its entries have this many characters: about 60 orders, or 30 ms of work. */
+/** A batch ends once its entries have this many characters: about 30 ms of work. */
 const batchLengthMax = 192 * 1024
 /** The most characters of unapplied entries that a batch stores first. With more, it waits for them. */
 const unappliedLengthMax = 48 * 1024
@@ -73,7 +74,8 @@ export class Evaluator implements CommandEvaluator {
       // An earlier entry can't be stored. The applier reports that when it gets there.
       if (running === undefined) return []
       if (this.#errors.has(running)) throw error
-      // The rollback has undone the command, and the entries before it stand. So no command needs a savepoint.
+      // The rollback has undone the command, and the entries before it stand. So no command needs a
+      // savepoint.
       this.#noteError(running, error)
       if (evaluations.length === 0) return this.evaluate(requests, log)
     }
@@ -128,7 +130,9 @@ export class Evaluator implements CommandEvaluator {
     this.#options.logger.error({ kind, ...details }, 'a command has failed, and has changed nothing')
   }
 
-  /** A failure gets an entry too, because only its commit proves that no other primary has run the command. */
+  /**
+   * A failure gets an entry too, because only its commit proves that no other primary has run the command.
+   */
   #recordFailure({ id, body }: Command, error: unknown, { index }: LogPosition): ApplyOutcome {
     const { shop } = this.#options
     const isRefusal = isSoukError(error) && (isTooLarge(error) || error.code === 'conflict')

@@ -3,8 +3,8 @@ import type { Application } from '../application.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
-import { RunningNote } from './crash-guard.ts'
 import { addRows } from './rows.ts'
+import { RunningNote } from './running-note.ts'
 
 /** A request during which a process of this node ended, and the wall-clock time of the next start. */
 type Crash = { readonly fingerprint: number; readonly atMs: number }

@@ -1,4 +1,6 @@
-/** Takes over the data directory of 1.0.0-rc.2, whose log holds commands that only its own rules can apply. */
+/**
+ * Takes over the data directory of 1.0.0-rc.2, whose log holds commands that only its own rules can apply.
+ */
 
 import type Database from 'better-sqlite3'
 import { seePage } from '../../util/pages.ts'

@@ -138,7 +138,8 @@ export const ordersModule = defineModule({
   triggers: [
     {
       after: 'DELETE ON order_contacts',
-      run: `DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
+      run: `DELETE FROM discount_uses
+        WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
     },
   ],
   rows: ({ connection, meta }, { timelines, events }) => ({

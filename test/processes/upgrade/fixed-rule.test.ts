@@ -1,6 +1,6 @@
 /**
- * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is a
- * copy of this tree without the fix. Nothing else differs, not even the version.
+ * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is
+ * a copy of this tree without the fix. Nothing else differs, not even the version.
  */
 
 import { randomUUID } from 'node:crypto'

@@ -1,7 +1,7 @@
 /**
  * A rolling upgrade to a release with a new column, a rollback, the switch, and a restore across it, all
- * while shoppers keep ordering. It starts from the newest compatible release, or from this tree while there is
- * none.
+ * while shoppers keep ordering. It starts from the newest compatible release, or from this tree while there
+ * is none.
  */
 
 import { once } from 'node:events'

@@ -1,9 +1,9 @@
 /** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
 
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { needsOldRules } from '../../../core/log/entry.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
+import { needsOldRules } from '../../../core/state/entry.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'

@@ -1,9 +1,9 @@
 /** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
 
-import { needsOldRules } from '../../../core/log/entry.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { Applier } from '../../../core/state/applier.ts'
+import { needsOldRules } from '../../../core/state/entry.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'

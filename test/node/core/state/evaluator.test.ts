@@ -31,7 +31,8 @@ const createTables = `CREATE TABLE notes (id INTEGER PRIMARY KEY, name TEXT UNIQ
   CREATE TABLE deletions (name TEXT, id INTEGER, count INTEGER, PRIMARY KEY (id, name)) WITHOUT ROWID`
 const countDeletions = {
   after: 'DELETE ON notes',
-  run: "INSERT INTO deletions VALUES (ifnull(old.name, ''), old.id, 1) ON CONFLICT DO UPDATE SET count = count + 1",
+  run: `INSERT INTO deletions VALUES (ifnull(old.name, ''), old.id, 1)
+    ON CONFLICT DO UPDATE SET count = count + 1`,
 }
 
 function defineRelease(featureLevel: number, later: Migration[] = [], tables = {}) {

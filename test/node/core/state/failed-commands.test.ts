@@ -22,7 +22,7 @@ function throwBug(): never {
   throw new Error('a bug')
 }
 
-test('an order whose rule throws is refused, every node names the trouble, and the shop goes on', async () => {
+test('an order whose rule throws is refused, all nodes say so, and the shop goes on', async () => {
   const cluster = await stockedCluster(4)
   cluster.mayLog = /a command has failed/
   const { term } = cluster.primary!.parts.raftDriver.raft

@@ -240,7 +240,8 @@ describe('a voter that survived', () => {
     before.close()
     expect(await attempt(directory, confirmation)).toContain(`Order S-000002 is now ${newNumber}.`)
 
-    const { shop, connections, close } = openStores(directory, options())
+    const after = openStores(directory, options())
+    const { shop, connections } = after
     const { number } = shop.invoices.listHeads(orderId(2))[0]!
     expect(number).toMatch(/^INV-0707\d+-000001$/)
     expect(shop.invoices.get(number)).toMatchObject({ number, orderNumber: newNumber, total: 1_000 })
@@ -250,7 +251,7 @@ describe('a voter that survived', () => {
     const tables = Object.keys(application.layout.tables)
     const rows = JSON.stringify(tables.map((table) => connections.shop.all(`SELECT * FROM ${table}`)))
     expect(rows).not.toMatch(/S-000002|INV-000001/)
-    close()
+    after.close()
   })
 
   test('starts its log after every index it has seen, and reports what is certainly missing', async () => {

@@ -16,6 +16,10 @@ const plainLengthMax = 32 * 1024
 const compressedLengthMax = 4 * 1024 * 1024
 const decompressedSizeBytesMax = 2 * changesetLengthMax
 const zstdOptions = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
+/** Slower, but finds a text that another table repeats megabytes later. */
+const longZstdOptions = {
+  params: { ...zstdOptions.params, [constants.ZSTD_c_enableLongDistanceMatching]: 1 },
+}
 
 /** Validates the data of a log entry of the kind `command`. */
 export const entryDataSchema = z.object({
@@ -55,7 +59,8 @@ export function encodeEntry(
 function compress(json: string): string {
   const bytes = Buffer.from(json)
   if (bytes.length > decompressedSizeBytesMax) throw changeTooLarge()
-  const compressed = zstdCompressSync(bytes, zstdOptions).toString('base64')
+  const options = bytes.length > compressedLengthMax / 2 ? longZstdOptions : zstdOptions
+  const compressed = zstdCompressSync(bytes, options).toString('base64')
   if (compressed.length > compressedLengthMax) throw changeTooLarge()
   return compressed
 }

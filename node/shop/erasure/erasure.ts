@@ -2,8 +2,11 @@ import { z } from 'zod'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { UserId } from '../../util/ids.ts'
 
-/** Maximum orders erased by one command. An order can be as large as 100 kB. */
-export const ordersPerCommandMax = 200
+/**
+ * Maximum orders erased by one command. Marking an open order puts its personal data into the log entry, and
+ * that can be 120 kB.
+ */
+export const ordersPerCommandMax = 25
 /** Maximum buyers of invoices that one command deletes. */
 export const buyersPerCommandMax = 500
 /** Maximum previous e-mail addresses that one command erases. */

@@ -1,4 +1,7 @@
 import type { z } from 'zod'
+import type { Logger } from './clock.ts'
+import { findMissingField } from './json.ts'
+import { withValues, type Message } from './message.ts'
 
 /** The issues of a value that has the right type. */
 const limitCodes = new Set<z.core.$ZodIssue['code']>(['too_big', 'too_small', 'invalid_format', 'custom'])
@@ -13,4 +16,27 @@ export function parseStored<Value>(schema: Pick<z.ZodType<Value>, 'safeParse'>, 
   if (parsed.success) return parsed.data
   if (parsed.error.issues.every(({ code }) => limitCodes.has(code))) return value as Value
   throw parsed.error
+}
+
+/** Returns the path of a field that a stored value has and its schema lacks, or null. */
+export function findUnknownField(schema: z.ZodType, stored: unknown): string | null {
+  return findMissingField(stored, schema.safeParse(stored).data)
+}
+
+/** Returns why this release does not rewrite a value with an unknown field. */
+export function describeUnknownField(field: string): Message {
+  return withValues('this change would drop {field}, which a newer release has set; upgrade all nodes', {
+    field,
+  })
+}
+
+/** Warns if a value that is about to be replaced has an unknown field. `subject` names the value. */
+export function warnOfUnknownField(
+  logger: Logger,
+  subject: object,
+  schema: z.ZodType,
+  stored: unknown,
+): void {
+  const field = findUnknownField(schema, stored)
+  if (field !== null) logger.warn({ ...subject, field }, 'a write drops a field of another release')
 }

@@ -5,7 +5,9 @@ import { effect, failed, succeeded } from '../../core/module.ts'
 import { fieldChangesMax } from '../../util/audit.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
+import { findMissingField } from '../../util/json.ts'
 import { withValues, type Message } from '../../util/message.ts'
+import { describeUnknownField } from '../../util/stored.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
 import { diffProducts, compareProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
@@ -96,6 +98,15 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
   )
 }
 
+/** Rejects a product that has a field of a newer release, which `encodeProduct` would drop. */
+function checkKnownFields({ product, stored }: Row): Rejection | null {
+  const field = findMissingField(
+    stored,
+    encodeProduct(product, stored.imageCopies, readPriceHistories(stored)),
+  )
+  return field === null ? null : { code: 'conflict', reason: describeUnknownField(field) }
+}
+
 /** Records a change in the batch and its digest. Returns false if the version would exceed its size limit. */
 function recordChange(batch: Batch, handle: Handle, before: Row | null, after: Row | null): boolean {
   const earlier = batch.touched.get(handle)
@@ -172,6 +183,8 @@ function put(
   before: Row | null,
 ): ProductOutcome {
   const { handle } = change
+  const unknown = before && checkKnownFields(before)
+  if (unknown !== null) return rejected(handle, unknown)
   const { products, variants } = batch.tables
   const created = new Set<VariantId>()
   const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, created))

@@ -4,6 +4,7 @@ import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { watch, type Describe } from '../../util/audit.ts'
 import { withValues, type Message } from '../../util/message.ts'
+import { describeUnknownField, findUnknownField } from '../../util/stored.ts'
 import { collectionRecords } from '../collections/collection.ts'
 import { writeRecords, type RecordsWrite } from '../records/commands.ts'
 import {
@@ -26,6 +27,12 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
   const message = 'this discount code exists already'
   if (revision === 0) return failed('conflict', message, { errors: [{ path: 'code', message }] })
   return staleRevision(before.revision)
+}
+
+/** A field of a newer release may limit the discount, so it must not get lost. */
+function checkKnownFields(before: Discount | null): ApplyOutcome<never> | null {
+  const field = findUnknownField(discountSchema, before)
+  return field === null ? null : failed('conflict', describeUnknownField(field))
 }
 
 /** A limit on uses could refuse an order that has asked for no discount, and only voters know the count. */
@@ -63,8 +70,10 @@ export const putDiscount = command('discount.put', {
   result: discountSchema,
   apply(rows: DiscountRows, { fields, revision }, { index }) {
     const { discounts } = rows
+    const before = discounts.get(fields.code)
     const rejection =
-      checkRevision(discounts.get(fields.code), revision) ??
+      checkRevision(before, revision) ??
+      checkKnownFields(before) ??
       checkAutomatic(rows, fields) ??
       checkCollections(rows, fields)
     if (rejection !== null) return rejection

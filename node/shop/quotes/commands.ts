@@ -2,9 +2,11 @@ import { z } from 'zod'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
 import { watch } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 import { settingLengthMax } from '../../util/stored-size.ts'
+import { warnOfUnknownField } from '../../util/stored.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { postalRatesSizeBytesMax } from './postal-rates.ts'
 import type { QuoteRows } from './pricing-table.ts'
@@ -40,3 +42,13 @@ export const configureCheckout = command('checkout.configure', {
   },
   audit: ({ pricing }) => watch('setting', 'checkout', () => pricing.settings().value),
 })
+
+/** Submits `checkout.configure`, and returns the new revision. Throws like `LogClient.submit`. */
+export async function submitSettings(
+  { log, logger, shop }: Core<QuoteRows>,
+  body: z.infer<typeof configureCheckout.body>,
+): Promise<number> {
+  const { value } = shop.pricing.settings()
+  warnOfUnknownField(logger, { kind: 'settings', id: 'checkout' }, checkoutSettingsSchema, value)
+  return (await log.submit(configureCheckout, body)).revision
+}

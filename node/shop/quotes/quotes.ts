@@ -16,7 +16,7 @@ import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { findBestQuote, listAutomatic, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
-import { configureCheckout } from './commands.ts'
+import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { startScheduledRates } from './tax-schedule.ts'
@@ -120,11 +120,7 @@ export class QuoteService {
    */
   async configure(settings: CheckoutSettings, revision?: number, postalRates?: string): Promise<number> {
     requireValid(findSettingsErrors(settings))
-    const { revision: next } = await this.#context.log.submit(configureCheckout, {
-      settings,
-      postalRates,
-      revision,
-    })
+    const next = await submitSettings(this.#context, { settings, postalRates, revision })
     await this.#settings.waitForRevision(next)
     return next
   }

@@ -3,7 +3,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import { configureCheckout } from './commands.ts'
+import { submitSettings } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import { isDue } from './tax-rate.ts'
 
@@ -20,7 +20,7 @@ export function startScheduledRates(context: Core<QuoteRows>): void {
     const { value: settings, revision } = shop.pricing.settings()
     const now = formatInstant(getTrustedMs(clusterTime))
     if (!settings.taxRates.some((rate) => isDue(rate, now))) return
-    await log.submit(configureCheckout, { settings, revision }).catch((error: unknown) => {
+    await submitSettings(context, { settings, revision }).catch((error: unknown) => {
       // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk
       // space.
       if (!isSoukError(error)) throw error

@@ -190,7 +190,8 @@ export class Batch {
   #encode({ codec, id, previousId, position, before, after }: Pending): Change {
     const { kind, countMax, plural = kind, detailFields = [], mapProducts } = codec
     if (after === undefined) return { kind, id, json: null }
-    const { table } = this.#context
+    const { table, getReplica } = this.#context
+    getReplica(codec).warnOfUnknownField(previousId ?? id)
     const products = new Set<string>()
     const toId = (handle: string): string => {
       const product = toProductId(table, handle)

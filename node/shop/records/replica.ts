@@ -2,6 +2,7 @@ import type { z } from 'zod'
 import type { Logger } from '../../util/clock.ts'
 import { LruMap } from '../../util/lru.ts'
 import { trackReads } from '../../util/read-set.ts'
+import { warnOfUnknownField } from '../../util/stored.ts'
 import type { Condition } from './commands.ts'
 import type { Codec, Stored } from './kind.ts'
 import type { RecordRow } from './messages.ts'
@@ -29,6 +30,10 @@ export type ReplicaContext = {
   readonly version: () => number
   /** Is told of each read: what a write must require of the table, and the revision that the reader saw. */
   readonly onRead: (condition: Condition, revision: number) => void
+}
+
+function parseRow({ json, details }: Pick<RecordRow, 'json' | 'details'>): unknown {
+  return details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
 }
 
 /** Reads one kind from this node's table. It parses a row once per revision, and tracks reads for caches. */
@@ -101,6 +106,13 @@ export class Replica<Value> {
     return this.#readNaming(handle)
   }
 
+  /** Call it before a record is replaced. A refusal instead could keep staff from revoking a key. */
+  warnOfUnknownField(id: string): void {
+    const { kind, schema } = this.#codec
+    const row = this.#context.table.get(kind, id)
+    if (row !== null) warnOfUnknownField(this.#context.logger, { kind, id }, schema, parseRow(row))
+  }
+
   #loadSummary(id: string): unknown {
     const { kind, schema, summarySchema = schema } = this.#codec
     return this.#parse<unknown>(id, summarySchema, JSON.parse(this.#context.table.getJson(kind, id)!))
@@ -134,10 +146,7 @@ export class Replica<Value> {
 
   #decode(id: string, row: Pick<RecordRow, 'revision' | 'json' | 'details'>): Stored<Value | undefined> {
     const { schema, mapProducts } = this.#codec
-    const { json, details } = row
-    const stored: unknown =
-      details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
-    const parsed = this.#parse(id, schema, stored)
+    const parsed = this.#parse(id, schema, parseRow(row))
     let { revision } = row
     if (parsed === undefined || mapProducts === undefined) return { value: parsed, revision }
     const value = mapProducts(parsed, (product) => {

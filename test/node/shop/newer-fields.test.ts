@@ -1,0 +1,105 @@
+/** What this release does when it rewrites JSON to which a newer one has added a field. */
+
+import { expect, test, vi } from 'vitest'
+import { z } from 'zod'
+import { canonicalIntent, parseIntent } from '../../../crdt/intents.ts'
+import type { DiscountFields } from '../../../node/shop/discounts/discount.ts'
+import { initialCheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
+import { startCluster } from '../../fixtures/simulated-cluster.ts'
+import {
+  createStateMachine,
+  handle,
+  intent,
+  merge,
+  orderId,
+  remove,
+  replace,
+  user,
+  variant,
+} from '../../fixtures/stores.ts'
+
+function openShop() {
+  const voter = createStateMachine()
+  voter.change(replace('lamp', { variants: [variant('lamp-sku')] }))
+  const addField = (table: string, path: string) =>
+    voter.shop['connection'].run(`UPDATE ${table} SET json = json_set(json, ?, 'new')`, `$.${path}`)
+  return { voter, addField }
+}
+
+test.each([
+  ['origin', 'origin'],
+  ['variants[0].origin', 'variants.0.origin'],
+])('a product with %s can be deleted, but not changed', (path, field) => {
+  const { voter, addField } = openShop()
+  addField('products', path)
+  const stored = voter.shop.products.text(handle('lamp'))
+  const refusal = { code: 'conflict', reason: { values: { field } } }
+  expect(voter.change(merge('lamp', { title: 'Lamp' }), replace('lamp'), replace('chair'))).toMatchObject({
+    result: { value: { outcomes: [refusal, refusal, { outcome: 'created' }] } },
+  })
+  expect(voter.shop.products.text(handle('lamp'))).toBe(stored)
+  voter.change(remove('lamp'))
+  expect(voter.shop.products.has(handle('lamp'))).toBe(false)
+})
+
+test('a discount is not changed', () => {
+  const { voter, addField } = openShop()
+  const fields: DiscountFields = {
+    code: 'TEN',
+    value: { type: 'percent', percent: '10' },
+    isEnabled: true,
+    subtotalMin: null,
+    startsAt: null,
+    endsAt: null,
+    usesMax: null,
+    isOncePerCustomer: false,
+  }
+  voter.run({ kind: 'discount.put', fields: { ...fields, excludesReduced: true } })
+  expect(voter.run({ kind: 'discount.put', fields }).result.ok).toBe(true)
+  addField('discounts', 'value.cap')
+  expect(voter.run({ kind: 'discount.put', fields }).result).toMatchObject({
+    code: 'conflict',
+    message: { values: { field: 'value.cap' } },
+  })
+})
+
+test('an order and an account keep the field', () => {
+  const { voter, addField } = openShop()
+  const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
+  voter.run({ kind: 'account.create', account })
+  voter.place({ id: orderId(1) })
+  addField('orders', 'origin')
+  addField('accounts', 'origin')
+  voter.run({ kind: 'order.transition', order: orderId(1), to: 'paid', reference: 'p' })
+  voter.run({ kind: 'account.password', user, previousHash: 'h1', passwordHash: 'h2' })
+  expect(voter.shop.orders.get(orderId(1))).toMatchObject({ status: 'paid', origin: 'new' })
+  expect(voter.shop.accounts.get(user)).toMatchObject({ passwordHash: 'h2', origin: 'new' })
+})
+
+test('an order intent in a cart is refused, so it is not proposed without the field', () => {
+  const text = canonicalIntent(intent({ tags: [], dots: [] }))
+  expect(() => parseIntent(text)).not.toThrow()
+  expect(() => parseIntent(text.replace(/}}$/, ',"origin":"new"}}'))).toThrow('not canonical')
+})
+
+test('a setting and the checkout settings lose the field with a warning', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const host = cluster.hosts[0]!
+  const { quotes, settings } = host.api
+  const warn = vi.spyOn(host.parts.logger, 'warn')
+  const older = { name: 'greeting', schema: z.object({ text: z.string() }), initial: { text: '' } }
+  const newer = { ...older, schema: older.schema.extend({ origin: z.string().optional() }) }
+  await cluster.run(settings.write<z.infer<typeof newer.schema>>(newer, { text: 'hi', origin: 'new' }, 0))
+  for (const text of ['moin', 'hello']) await cluster.run(settings.update(older, () => ({ text })))
+
+  const checkout = { ...initialCheckoutSettings, origin: 'new' }
+  const { shop } = host.stores
+  shop.pricing.putSettings(checkout, shop.applied().index)
+  shop['connection'].invalidateCaches()
+  for (const timeZone of ['Europe/Berlin', 'Europe/Paris'])
+    await cluster.run(quotes.update((current) => ({ ...current, timeZone })))
+  expect(warn.mock.calls.map(([data]) => data)).toEqual([
+    { kind: 'settings', id: 'greeting', field: 'origin' },
+    { kind: 'settings', id: 'checkout', field: 'origin' },
+  ])
+})

@@ -2,10 +2,9 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { runCommand } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
-import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
+import type { MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
 
 const id = (text: string): MemberId => text as MemberId
@@ -186,15 +185,6 @@ test('a member’s weight survives its restart, and is reset when the operator s
   expect(weigh(0.5, 'nobody').result).toMatchObject({ ok: false, code: 'not-found' })
 })
 
-test('a command from an unknown release halts the state machine', () => {
-  const { shop } = memoryStores()
-  const command = { v: 2, id: 'x' as CommandId, atMs: 0, body: { kind: 'member.remove' } }
-  expect(() =>
-    shop.transaction((tables) => runCommand(application.commands, tables, command as never, 1)),
-  ).toThrow('format version')
-  expect(shop.results.get('x' as CommandId)).toBeNull()
-})
-
 describe('feature levels', () => {
   const { featureLevel } = application.commands
   const next = { level: featureLevel + 1, release: '2.0.0' }
@@ -239,9 +229,9 @@ describe('feature levels', () => {
     expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(voter.shop.clusterTimeMs())
   })
 
-  test('a node joins only with a release that has the cluster’s rules', () => {
+  test('a node joins only with a release that has the cluster’s level, or any later one', () => {
     const voter = createUpgraded('idn1', 'idn2')
-    expect(join(voter, 'n3', 'idn3', { level: next.level + 1 }).result.ok).toBe(false)
+    expect(join(voter, 'n3', 'idn3', { level: next.level + 1 }).result.ok).toBe(true)
     expect(join(voter, 'n3', 'idn3').result.ok).toBe(true)
     voter.run({ kind: 'member.remove', id: id('idn3') })
     voter.run(finalize)

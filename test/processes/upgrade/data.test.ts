@@ -9,7 +9,13 @@ import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
 import { closing } from '../../../node/util/closing.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
-import { exchange, readRecording, type ApiRequest, type Exchange } from '../../formats/backups/exchanges.ts'
+import {
+  addChanges,
+  exchange,
+  readRecording,
+  type ApiRequest,
+  type Exchange,
+} from '../../formats/backups/exchanges.ts'
 import { frozenReleases, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
@@ -52,7 +58,9 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
 
     cluster.release = root
     await cluster.command('up', '1')
-    expect(await sendAll(cluster, reads)).toMatchObject(seen)
+    expect(await sendAll(cluster, reads)).toMatchObject(
+      seen.map((one) => ({ ...one, body: addChanges(release.version, one) })),
+    )
     expect(cluster.log('n1')).not.toMatch(/is invalid here|diverged|is damaged/)
   })
 })

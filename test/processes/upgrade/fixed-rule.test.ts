@@ -27,7 +27,7 @@ const contact = {
   country: 'IM',
 }
 
-type Order = { id: string; number: string; status: string; total: { amount: number }; code?: string }
+type Order = { id: string; number: string; status: string; total: { amount: number }; type?: string }
 
 function copyWithoutFix(): string {
   const copy = temporaryDirectory()
@@ -58,7 +58,7 @@ async function buy(cluster: TestCluster, node: string, attemptsMax: number): Pro
   for (let attempt = 1; ; attempt += 1) {
     const { hash, total } = await send<Order & { hash: string }>(url('cart/quote'), token, { contact })
     const order = await send<Order>(url('orders'), token, { hash, contact })
-    if (order.code === 'total-changed' && attempt < attemptsMax) continue
+    if (order.type?.endsWith('total-changed') === true && attempt < attemptsMax) continue
     expect(order).toMatchObject({ status: 'placed', total })
     const payment = { reference: order.id, amount: total }
     expect(

@@ -63,7 +63,8 @@ function toPackagePath(path: string): string {
 }
 
 function copyAsset(path: string, directory: string): void {
-  const [source, target] = [join(root, path), join(directory, toPackagePath(path))]
+  const source = join(root, path)
+  const target = join(directory, toPackagePath(path))
   cpSync(source, target, { recursive: true })
   if (path.endsWith('.css')) writeFileSync(target, lowerCss(path, readFileSync(source, 'utf8')))
 }

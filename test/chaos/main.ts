@@ -75,10 +75,8 @@ function recheck(file: string): number {
 
 async function run(): Promise<number> {
   const seed = values.seed === undefined ? Date.now() % 1_000_000 : parseNumber('seed', values.seed, 0)
-  const [nodes, minutes] = [
-    parseNumber('nodes', values.nodes, 3),
-    parseNumber('minutes', values.minutes, 0.1),
-  ]
+  const nodes = parseNumber('nodes', values.nodes, 3)
+  const minutes = parseNumber('minutes', values.minutes, 0.1)
   const patience = parseNumber('patience', values.patience, 1)
   const without = values.without.split(',').filter((name) => name !== '')
   const only = values.only?.split(',') ?? null

@@ -114,7 +114,8 @@ class Run {
   }
 
   #staff(name: string): StaffOptions {
-    const [client, random] = [this.#client(name), this.#random.fork(name)]
+    const client = this.#client(name)
+    const random = this.#random.fork(name)
     return { cluster: this.#cluster, client, random, patience: this.#options.patience, isOver: this.#over }
   }
 
@@ -135,8 +136,12 @@ class Run {
   }
 
   #createShopper(name: string, traits: { hasAccount: boolean; ip?: string }): ChaosShopper {
-    const [client, random] = [this.#client(name), this.#random.fork(name)]
-    const [wares, isOver, { codes }, { patience }] = [this.#wares, this.#over, this.#manager, this.#options]
+    const client = this.#client(name)
+    const random = this.#random.fork(name)
+    const wares = this.#wares
+    const isOver = this.#over
+    const { codes } = this.#manager
+    const { patience } = this.#options
     return new ChaosShopper({ name, client, random, wares, codes, patience, isOver, ...traits })
   }
 

@@ -106,7 +106,8 @@ function faultRows(history: History): Row[] {
 }
 
 function providerRow(history: History): Row {
-  const [paid, mail] = [history.final('payments')[0]?.record, history.final('mail')[0]?.record]
+  const paid = history.final('payments')[0]?.record
+  const mail = history.final('mail')[0]?.record
   const webhooks = Object.entries(paid?.webhooks ?? {}).map(
     ([what, count]) => [`webhooks ${what}`, count] as const,
   )

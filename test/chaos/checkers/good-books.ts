@@ -24,7 +24,8 @@ export function createDocument(number: string, order: string, taxes: BookedTax[]
   return { number, kind, order, taxes, content: `${number} of ${order}` }
 }
 
-const [first, rest] = [at19(900, 171), at19(2_300, 437)]
+const first = at19(900, 171)
+const rest = at19(2_300, 437)
 
 /**
  * One order is open, one was canceled, and one was shipped and refunded in two parts, of which one was

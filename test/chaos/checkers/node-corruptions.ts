@@ -114,14 +114,16 @@ export const catalogCorruptions: CorruptionCase[] = [
       const browses = findIndexes(lines, isBrowse)
       const [first] = browses
       const later = browses.find((place) => {
-        const [one, other] = [lines[first ?? 0] as Attempt, lines[place] as Attempt]
+        const one = lines[first ?? 0] as Attempt
+        const other = lines[place] as Attempt
         return one.output.products?.some(
           ({ handle, version }) =>
             (other.output.products?.find((product) => product.handle === handle)?.version ?? 0) > version,
         )
       })
       if (first === undefined || later === undefined) return false
-      const [old, line] = [lines[first] as Attempt, lines[later] as Attempt]
+      const old = lines[first] as Attempt
+      const line = lines[later] as Attempt
       const version = line.output.version ?? 0
       const output = { version, products: old.output.products ?? [] }
       // The write's own response still shows the new version.

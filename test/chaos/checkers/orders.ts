@@ -141,7 +141,8 @@ class OrderCheck {
   /** Checks that the order charges the prices and the total that the shopper saw (P7). */
   #checkPrices({ input }: Operation, stored: OrderSeen | undefined): void {
     if (stored === undefined || !wasPlaced(stored) || input.hash === '*' || input.seen === undefined) return
-    const [charged, seen] = [formatLines(stored.lines), formatLines(input.seen)]
+    const charged = formatLines(stored.lines)
+    const seen = formatLines(input.seen)
     if (charged !== seen)
       this.#violation('P7', `order ${stored.id} is of ${charged}; the shopper saw ${seen}`)
     if (stored.total !== input.total)

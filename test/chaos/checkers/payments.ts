@@ -41,7 +41,8 @@ function* match(
 function* checkRequests({ refunds, entries }: PaymentRecord): Generator<string> {
   const requests = entries.filter(({ status, by }) => status === 'refund-requested' && by === 'admin')
   for (const order of new Set([...requests, ...refunds].map((one) => one.order))) {
-    const [requested, made] = [requests, refunds].map((all) => sum(all.filter((one) => one.order === order)))
+    const requested = sum(requests.filter((one) => one.order === order))
+    const made = sum(refunds.filter((one) => one.order === order))
     if (requested !== made)
       yield `order ${order} requested refunds of ${requested}, and the providers made ${made}`
   }

@@ -69,10 +69,8 @@ function* checkEdits(history: History, order: BookedOrder): Generator<string> {
   const versions = listVersions(order)
   const unused: string[] = []
   for (const operations of Map.groupBy(edits, ({ input }) => `${input.key} ${input.what}`).values()) {
-    const [outcome, units] = [
-      combineOutcomes(operations.flatMap(({ attempts }) => attempts)),
-      operations[0]!.input.what!,
-    ]
+    const outcome = combineOutcomes(operations.flatMap(({ attempts }) => attempts))
+    const units = operations[0]!.input.what!
     if (outcome === 'ok' && !versions.some((version) => version.units === units))
       yield `the edit of order ${id} to ${units} is lost`
     if (outcome !== 'fail') unused.push(units)

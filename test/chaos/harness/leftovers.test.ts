@@ -45,7 +45,8 @@ describe('a run', needs(...missing), () => {
   })
 
   test('cleans up after a run that was killed, and spares one that is alive', async () => {
-    const [killed, alive] = [await startRun(), await startRun()]
+    const killed = await startRun()
+    const alive = await startRun()
     await killed.end('SIGKILL')
     removeLeftovers()
     expect(killed.resources()).toEqual({ hasMount: false, hasNamespace: false, hasBridge: false })

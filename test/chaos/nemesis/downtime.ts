@@ -46,7 +46,8 @@ export async function performDowntime(cluster: ChaosCluster): Promise<ScenarioRe
   await restartAfterDowntime(hosts)
   await cluster.whole()
   const accepting = await listHostsThatAccept()
-  const [unpaid, paid] = [await shop.order(24), await shop.order()]
+  const unpaid = await shop.order(24)
+  const paid = await shop.order()
   await shop.pay(paid)
   await shop.awaitExpiry(due)
   const describe = async (order: typeof due) => {

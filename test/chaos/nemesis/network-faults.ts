@@ -130,7 +130,8 @@ async function bridge(scene: Scene): Promise<boolean> {
   if (middle === null) return false
   const rest = scene.random.shuffle(scene.others([middle]))
   const half = Math.floor(rest.length / 2)
-  const [left, right] = [rest.slice(0, half), rest.slice(half)]
+  const left = rest.slice(0, half)
+  const right = rest.slice(half)
   return await cut(scene, 'partial partition', left, bothWays(left, right))
 }
 

@@ -90,7 +90,8 @@ export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
   const original = cluster.hosts[0] as Host
   await correctClocks(cluster)
   const shop = new ShopClient(cluster, original)
-  const [neverPaid, paidLater] = [await shop.order(), await shop.order()]
+  const neverPaid = await shop.order()
+  const paidLater = await shop.order()
   const file = join(directory, 'shop.backup')
   const headers = { authorization: `Bearer ${adminToken}` }
   await writeFile(file, await (await fetch(`${original.url}/api/admin/backup`, { headers })).bytes())

@@ -12,7 +12,8 @@ import type { Request } from './http.ts'
 import { toBookedDocument, toMoney, type BodyKind, type InvoiceDocument } from './responses.ts'
 import type { StaffOptions } from './store-manager.ts'
 
-const [thinkMinMs, thinkMaxMs] = [150, 900]
+const thinkMinMs = 150
+const thinkMaxMs = 900
 const timeoutMs = 3_000
 const resources = {
   paid: 'payments',

@@ -14,7 +14,8 @@ import type { Request } from './http.ts'
 import { toMoney, type BodyKind, type OrderDocument } from './responses.ts'
 import type { StaffOptions } from './store-manager.ts'
 
-const [thinkMinMs, thinkMaxMs] = [500, 2_000]
+const thinkMinMs = 500
+const thinkMaxMs = 2_000
 const timeoutMs = 3_000
 
 type Draw = (order: Parameters<typeof drawEdit>[2]) => Draft

@@ -16,9 +16,11 @@ import type { Pace } from './pace.ts'
 
 const failsEvery = 3
 const path = '/api/admin/webhooks/books'
-const [pauseMinMs, pauseMaxMs] = [100, 800]
+const pauseMinMs = 100
+const pauseMaxMs = 800
 /** The duration of each outage of the receiver. */
-const [outageMinMs, outageMaxMs] = [1_000, 5_000]
+const outageMinMs = 1_000
+const outageMaxMs = 5_000
 /** After five failed deliveries, the backoff exceeds a minute. */
 const settleTimeoutMs = 180_000
 

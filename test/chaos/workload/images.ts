@@ -7,7 +7,8 @@ import type { ChaosCluster } from '../harness/cluster.ts'
 import { sendRequest } from './http.ts'
 import type { Pace } from './pace.ts'
 
-const [pauseMinMs, pauseMaxMs] = [300, 1_500]
+const pauseMinMs = 300
+const pauseMaxMs = 1_500
 const raw = { width: 16, height: 16, channels: 3 } as const
 
 /** Uploads about one small image a second, and reads all of them at the end. */

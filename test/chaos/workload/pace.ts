@@ -8,7 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** The most that shoppers are slowed down. Staff are slowed down by its square root. */
 export const slowdownMax = 16
 /** The slowdown is steady when about a quarter of the polls find a node waiting. */
-const [rise, fall] = [1.3, 0.92]
+const rise = 1.3
+const fall = 0.92
 /** A pause adopts a new slowdown, and notices the end of the run, after at most this long. */
 const stepMs = 200
 

@@ -10,7 +10,8 @@ import { chaosGateways, type ChaosProviders } from './providers.ts'
 import { toMoney, type OrderDocument } from './responses.ts'
 import type { StaffOptions } from './store-manager.ts'
 
-const [thinkMinMs, thinkMaxMs] = [200, 1_200]
+const thinkMinMs = 200
+const thinkMaxMs = 1_200
 /** The longest time on a provider's page, during which staff may change the order. */
 const typingMaxMs = 400
 const timeoutMs = 3_000

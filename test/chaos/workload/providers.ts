@@ -13,11 +13,14 @@ import { noteStuck, readPlacedOrders } from '../final.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { PaymentRecord, ProviderRefund, ProviderTransfer } from '../provider-records.ts'
 
-const [delayMinMs, delayMaxMs] = [300, 4_000]
-const [bankPauseMinMs, bankPauseMaxMs] = [300, 2_000]
+const delayMinMs = 300
+const delayMaxMs = 4_000
+const bankPauseMinMs = 300
+const bankPauseMaxMs = 2_000
 const lostResponseShare = 0.1
 /** The share of refunds that are pending at first, and of pending refunds and debits that fail. */
-const [pendingShare, failedShare] = [0.3, 0.25]
+const pendingShare = 0.3
+const failedShare = 0.25
 
 /** The gateways of a run. */
 export const chaosGateways = ['stripe', 'paypal'] as const
@@ -93,7 +96,8 @@ export class ChaosProviders {
   }
 
   #endTransfers(): void {
-    const [stripe, paypal] = [this.#stripe.account, this.#paypal.account]
+    const stripe = this.#stripe.account
+    const paypal = this.#paypal.account
     const fails = (): boolean => this.#random.chance(failedShare)
     for (const url of this.#debits.splice(0)) stripe.settleDebit(url, fails() ? 'failed' : 'succeeded')
     for (const refund of stripe.refunds)
@@ -139,13 +143,15 @@ export class ChaosProviders {
     const orders = new Map(this.listPayments().map(({ id, order }) => [id, order]))
     const atStripe = this.#stripe.account.refunds.map(
       ({ id, amount, status, metadata, payment_intent: payment }) => {
-        const [order = '', token] = [orders.get(payment), metadata?.['souk_request']]
+        const order = orders.get(payment) ?? ''
+        const token = metadata?.['souk_request']
         return { gateway: 'stripe', id, amount, status: status ?? '', order, token }
       },
     )
     const atPayPal = this.#paypal.account.listPaid().flatMap(({ capture, refunds }) =>
       refunds.map(({ id, amount, status: name, custom_id: mark }) => {
-        const [order = '', token] = [orders.get(capture.id), mark.split('.')[2]]
+        const order = orders.get(capture.id) ?? ''
+        const token = mark.split('.')[2]
         const status = name === 'COMPLETED' ? 'succeeded' : name.toLowerCase()
         return { gateway: 'paypal', id, amount: toCents(amount), status, order, token }
       }),

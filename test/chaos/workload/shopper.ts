@@ -141,11 +141,13 @@ export class ChaosShopper {
     const { random, wares } = this.#options
     switch (habit) {
       case 'add': {
-        const [sku, quantity] = [wares.anySku(random), 1 + random.below(quantityMax)]
+        const sku = wares.anySku(random)
+        const quantity = 1 + random.below(quantityMax)
         return await this.#change('cart.add', 'POST', '/api/cart/items', { sku, quantity })
       }
       case 'set': {
-        const [sku, quantity] = [wares.anySku(random), 1 + random.below(quantityMax)]
+        const sku = wares.anySku(random)
+        const quantity = 1 + random.below(quantityMax)
         return await this.#change('cart.set', 'PUT', `/api/cart/items/${sku}`, { sku, quantity })
       }
       case 'remove': {

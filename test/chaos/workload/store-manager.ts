@@ -9,7 +9,8 @@ import { hoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { toMoney } from './responses.ts'
 
-const [thinkMinMs, thinkMaxMs] = [500, 2_500]
+const thinkMinMs = 500
+const thinkMaxMs = 2_500
 const timeoutMs = 3_000
 /**
  * The hoarder reaches this limit (P23). So do the shoppers together, who have one IP address and leave many
@@ -90,7 +91,8 @@ export class StoreManager {
 
   #drawCode(): Change {
     const { random } = this.#options
-    const [code, usesMax] = [`CODE-${this.codes.length + 1}`, 1 + random.below(3)]
+    const code = `CODE-${this.codes.length + 1}`
+    const usesMax = 1 + random.below(3)
     this.codes.push({ code, usesMax })
     const drawn = drawDiscountValue(random)
     const value = drawn.type === 'amount' ? { ...drawn, amount: toMoney(drawn.amount) } : drawn

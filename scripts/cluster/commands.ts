@@ -12,6 +12,7 @@ import {
   removeMember,
   retryWhileReplicating,
 } from '../../cli/members.ts'
+import { waitUntil } from '../../cli/wait.ts'
 import {
   hasData,
   getNode,
@@ -41,6 +42,8 @@ import { clusterStatus } from './status.ts'
 const stopWaitMs = 30_000
 /** Timeout for replicating a leaving node's images, and again for handing off its carts. */
 const handOffWaitMs = 10 * 60_000
+/** How long to wait for an election, which normally takes less than a second. */
+const electionWaitMs = 10_000
 
 type Target = { readonly directory: string; readonly record: ClusterRecord; readonly local: LocalNode }
 
@@ -71,8 +74,29 @@ function openNode(options: Options, name: string): Target {
   throw new CliError(`there is no node ${name} in ${directory}; it has ${names}`)
 }
 
-/** Runs a command that acts on one node. */
-export async function runNodeCommand(options: Options, command: NodeCommand, name: string): Promise<void> {
+/**
+ * Returns the name of the primary, and waits for it during an election.
+ * @throws CliError if there is none.
+ */
+async function findPrimary(options: Options): Promise<string> {
+  const { directory, record } = openCluster(options)
+  let primary: string | null = null
+  await waitUntil(async () => {
+    const status = await clusterStatus(directory, record)
+    primary = status.primary
+    return primary !== null || status.nodes.every(({ pid }) => pid === null)
+  }, electionWaitMs)
+  if (primary === null) throw new CliError('there is no primary; start the nodes with launch-cluster.sh up')
+  return primary
+}
+
+/** Runs a command that acts on one node. `selector` is the node's name, or `primary`. */
+export async function runNodeCommand(
+  options: Options,
+  command: NodeCommand,
+  selector: string,
+): Promise<void> {
+  const name = selector === 'primary' ? await findPrimary(options) : selector
   const target = openNode(options, name)
   const { directory, local } = target
   switch (command) {
@@ -86,7 +110,7 @@ export async function runNodeCommand(options: Options, command: NodeCommand, nam
       await stop(local)
       return waitShopTakeover(target)
     case 'kill':
-      await killNode(local)
+      await kill(local, selector === 'primary' ? `the primary, ${name}` : name)
       return waitShopTakeover(target)
     case 'pause':
       return pauseNode(local)
@@ -117,6 +141,13 @@ async function waitShopTakeover({ directory, record }: Target): Promise<void> {
 async function start({ directory, record, local }: Target): Promise<void> {
   if (livePid(local) === null) await checkPorts(directory, record, [local])
   await launch(directory, record, local)
+}
+
+async function kill(local: LocalNode, description: string): Promise<void> {
+  const pid = livePid(local)
+  if (pid === null) return progress(`${local.name} is not running, so nothing was killed`)
+  await killNode(local)
+  progress(`killed ${description} (pid ${pid}); restart it with launch-cluster.sh start ${local.name}`)
 }
 
 /**

@@ -2,20 +2,37 @@ import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
-/**
- * Timeout of a health or status request. A local node responds in milliseconds, so a slower one is not ready.
- */
+/** The timeout of a request that is repeated until it succeeds. An idle node responds in milliseconds. */
 const requestTimeoutMs = 1_000
+/** The timeout of a request whose result is reported. A node on a busy machine can take seconds. */
+export const statusTimeoutMs = 3_000
+
+/**
+ * What a running node's readiness probe shows. A `starting` node has not opened its port yet, a `busy` one
+ * does not respond in time, and an `unready` one responds that it can't serve, for example while it joins.
+ */
+export type Readiness = 'ready' | 'starting' | 'busy' | 'unready'
 
 /** Creates an admin client that connects to the node. */
 export function createClient(directory: string, node: LocalNode): ClusterClient {
   return new ClusterClient(node.url, getClusterFiles(directory).adminToken)
 }
 
+/** Sends one readiness probe to the node. */
+export async function probeReadiness({ url }: Pick<LocalNode, 'url'>, timeoutMs: number): Promise<Readiness> {
+  const signal = AbortSignal.timeout(timeoutMs)
+  try {
+    const response = await fetch(`${url}/readyz`, { signal })
+    await response.arrayBuffer()
+    return response.ok ? 'ready' : 'unready'
+  } catch {
+    return signal.aborted ? 'busy' : 'starting'
+  }
+}
+
 /** Returns true if the node passes its readiness probe. */
 export async function isReady(node: LocalNode): Promise<boolean> {
-  const response = await tryFetch(`${node.url}/readyz`, { timeoutMs: requestTimeoutMs })
-  return response?.status === 200
+  return (await probeReadiness(node, requestTimeoutMs)) === 'ready'
 }
 
 /** Returns the name of the node that responds at `url`, or null if no Souk node does. */
@@ -26,5 +43,5 @@ export async function fetchNodeName(url: string): Promise<string | null> {
 
 /** Returns the node's view of the cluster, or null if no Souk node responds at its URL. */
 export async function fetchClusterView(node: LocalNode): Promise<ClusterView | null> {
-  return await fetchClusterStatus(node.url, requestTimeoutMs)
+  return await fetchClusterStatus(node.url, statusTimeoutMs)
 }

@@ -102,7 +102,7 @@ function parseCommand(positionals: readonly string[]): LauncherCommand {
   const kind = nodeCommands.find((name) => name === first)
   if (kind === undefined) throw new UsageError(`unknown command ${first}`)
   const [node, ...extra] = rest
-  if (node === undefined) throw new UsageError(`${kind} needs a node, such as n1`)
+  if (node === undefined) throw new UsageError(`${kind} needs a node, such as n1 or primary`)
   if (extra.length > 0) throw new UsageError(`${kind} takes one node, got also ${extra.join(' ')}`)
   return { kind, node }
 }

@@ -1,14 +1,14 @@
 import { formatTable } from '../../cli/terminal.ts'
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
-import { fetchClusterView, isReady } from './http.ts'
+import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
 import { processState } from './process.ts'
 
 /**
  * The state of a node's process. `stopped` means on purpose or never started, and `dead` that it exited
  * otherwise.
  */
-export type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
+export type NodeState = Readiness | 'paused' | 'stopped' | 'dead'
 type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 
 /** The process state of a node, and its view of the cluster if it is ready. */
@@ -37,8 +37,8 @@ async function nodeStatus(node: LocalNode): Promise<NodeStatus> {
   if (process.kind !== 'running') {
     return { local: node, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
   }
-  const [ready, view] = await Promise.all([isReady(node), fetchClusterView(node)])
-  return { local: node, pid: process.pid, state: ready ? 'ready' : 'starting', view: ready ? view : null }
+  const [state, view] = await Promise.all([probeReadiness(node, statusTimeoutMs), fetchClusterView(node)])
+  return { local: node, pid: process.pid, state, view: state === 'ready' ? view : null }
 }
 
 /**
@@ -53,7 +53,8 @@ export function pickLatestView(nodes: readonly NodeStatus[]): Pick<ClusterStatus
     if (newer || (view.term === best?.term && best.primary === null)) best = view
   }
   const runs = nodes.some(
-    ({ local, state }) => local.name === best?.primary?.node && (state === 'ready' || state === 'starting'),
+    ({ local, state }) =>
+      local.name === best?.primary?.node && !['paused', 'stopped', 'dead'].includes(state),
   )
   return { view: best, primary: runs ? (best?.primary?.node ?? null) : null }
 }

@@ -30,6 +30,7 @@ import {
   withMoreNodes,
   writeRecord,
 } from '../../scripts/cluster/directory.ts'
+import { probeReadiness } from '../../scripts/cluster/http.ts'
 import { lockDifference } from '../../scripts/cluster/installed.ts'
 import { withLock } from '../../scripts/cluster/lock.ts'
 import { parseOptions } from '../../scripts/cluster/options.ts'
@@ -47,6 +48,7 @@ import {
   type NodeStatus,
   type NodeState,
 } from '../../scripts/cluster/status.ts'
+import { startServer } from '../fixtures/local-server.ts'
 import { linux, needs } from '../harness/requirements.ts'
 
 const fresh = newRecord({ basePort: null, eligible: null, currency: null, sample: true })
@@ -350,4 +352,26 @@ test('passes the merchant’s secret files to the nodes, unless a variable sets 
   deleteData(directory)
   expect(merchantArguments(directory, {})).toEqual(['--smtp-url-file', smtp, '--stripe-key-file', stripe])
   expect(merchantArguments(directory, { SOUK_SMTP_URL: 'url', SOUK_STRIPE_KEY_FILE: 'file' })).toEqual([])
+})
+
+describe('the readiness of a running node', () => {
+  const probe = (port: number, timeoutMs = 20_000) =>
+    probeReadiness({ url: `http://127.0.0.1:${port}` }, timeoutMs)
+
+  test('is busy if it accepts the connection and does not respond in time', async () => {
+    expect(await probe(await startServer(() => undefined), 20)).toBe('busy')
+  })
+
+  test('is starting while its port is closed', async () => {
+    const unusedPort = 4
+    expect(await probe(unusedPort)).toBe('starting')
+  })
+
+  test.each([
+    { status: 200, readiness: 'ready' },
+    { status: 503, readiness: 'unready' },
+  ])('is $readiness if it responds with $status', async ({ status, readiness }) => {
+    const port = await startServer((_request, response) => response.writeHead(status).end())
+    expect(await probe(port)).toBe(readiness)
+  })
 })

@@ -52,7 +52,7 @@ function view(): unknown {
   return {
     node: name,
     term: 1,
-    primary: voters[0] === undefined ? null : { node: voters[0], url: '' },
+    primary: voters[0] === undefined ? null : { node: process.env['FAKE_PRIMARY'] ?? voters[0], url: '' },
     catalog: { version: 1 },
     condition: { state: 'well', sentence: 'The cluster is healthy.', remedy: null, troubles: [] },
     settled: true,

@@ -197,6 +197,20 @@ describe('one node', () => {
     })
   })
 
+  test('`kill primary` kills the primary, and `kill` says what it did', async () => {
+    await withCluster({ nodes: 3, entry, env: { FAKE_PRIMARY: 'n2' } }, async (cluster, { nodes }) => {
+      const { stderr } = await cluster.run('kill', 'primary')
+      expect(stderr).toContain(`killed the primary, n2 (pid ${nodes[1]?.pid})`)
+      expect(states(await cluster.status())).toEqual(['ready', 'dead', 'ready'])
+      expect((await cluster.run('kill', 'n2')).stderr).toContain('n2 is not running')
+      await cluster.command('down')
+      expect(await cluster.run('kill', 'primary')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('there is no primary'),
+      })
+    })
+  })
+
   test('rejoins after it was wiped, including n1', async () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
       const wiped = await cluster.command('wipe', 'n1')

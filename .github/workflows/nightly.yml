@@ -25,6 +25,8 @@ jobs:
             command: .ci/install-programs --all && scripts/install-s3-servers && npm run test:all
           - name: Simulations
             command: npm run sim -- --from "$(npm run -s seed)" --seeds 2000 --quiet
+          - name: Short chaos run
+            command: npm run chaos
           - name: Chaos
             # The exit code 3 only says that the runner was too slow to judge latency.
             command: >-

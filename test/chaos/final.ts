@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { BookedDocument } from '../sim/checkers/books.ts'
 import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
+import { TimeoutError } from './harness/timeout.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'
 import type { Cashier } from './workload/cashier.ts'
 import { sendRequest } from './workload/http.ts'
@@ -131,15 +132,16 @@ async function recordCart(
   recorder.add({ type: 'final', of: 'replicas', user, copies, atMs: recorder.nowMs() })
 }
 
-/** Runs a step of the final phase. If it throws, records that as stuck and returns false. */
+/** Runs a step of the run. If it throws, records that as stuck and returns false. */
 export async function noteStuck(cluster: ChaosCluster, work: () => Promise<void>): Promise<boolean> {
   const { recorder } = cluster
   try {
     await work()
     return true
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    recorder.add({ type: 'final', of: 'stuck', why, atMs: recorder.nowMs() })
+    const { message: why, stack = '' } = error instanceof Error ? error : new Error(String(error))
+    const isTimeout = error instanceof TimeoutError
+    recorder.add({ type: 'final', of: 'stuck', why, isTimeout, stack, atMs: recorder.nowMs() })
     return false
   }
 }

@@ -6,6 +6,7 @@
 import type { BookedDocument, Books } from '../sim/checkers/books.ts'
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 import type { ScenarioRecord } from './checkers/scenarios.ts'
+import type { AbilityName } from './harness/abilities.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
 
 /**
@@ -216,10 +217,15 @@ type RunLine = {
   readonly type: 'run'
   readonly seed: number
   readonly nodes: number
-  readonly minutes: number
+  /** How long the faults last, or null for the short run, which lasts until each of its faults is over. */
+  readonly minutes: number | null
   readonly command: string
   /** The multiplier for latency limits: 1 on an idle machine. */
   readonly patience: number
+  /** The kinds of faults to which the run was restricted. */
+  readonly only?: readonly string[] | null
+  /** The abilities that the machine lacked, or that were turned off. */
+  readonly lacks?: readonly AbilityName[]
   readonly atMs: number
 }
 /** An event that the feed reader or the webhook receiver got. */
@@ -302,8 +308,15 @@ type FinalLine =
       readonly record: ScenarioRecord
       readonly atMs: number
     }
-  /** A wait that timed out. */
-  | { readonly type: 'final'; readonly of: 'stuck'; readonly why: string; readonly atMs: number }
+  /** A step that failed or timed out. */
+  | {
+      readonly type: 'final'
+      readonly of: 'stuck'
+      readonly why: string
+      readonly isTimeout?: boolean
+      readonly stack?: string
+      readonly atMs: number
+    }
 
 export type HistoryLine =
   | RunLine

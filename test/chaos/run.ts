@@ -8,18 +8,27 @@ import type { Requirement } from '../harness/requirements.ts'
 import { seededRandom } from '../sim/machines/random.ts'
 import { checkHistory } from './checkers/all.ts'
 import type { Violation } from './checkers/violation.ts'
-import { recordBooks, recordEnd } from './final.ts'
-import { explainUnavailable, probeAbilities, type Abilities, type AbilityName } from './harness/abilities.ts'
+import { noteStuck, recordBooks, recordEnd } from './final.ts'
+import {
+  abilityNames,
+  describeMissingAbilities,
+  explainUnavailable,
+  probeAbilities,
+  type Abilities,
+  type AbilityName,
+} from './harness/abilities.ts'
 import { ChaosCluster } from './harness/cluster.ts'
 import { removeLeftovers, removeOnExit, runPrefix } from './harness/leftovers.ts'
 import type { History } from './history.ts'
-import { Nemesis } from './nemesis/nemesis.ts'
+import { Nemesis, needsAbility, shortRunKinds } from './nemesis/nemesis.ts'
 import { Scene } from './nemesis/scene.ts'
 import { restoreTwice } from './nemesis/second-restore.ts'
 import { observe, watchOwnStalls } from './observer.ts'
 import { Recorder } from './recorder.ts'
 import { renderMarkdown, summarize, type Summary } from './summary.ts'
+import { renderVerdicts } from './verdicts.ts'
 import { Administrator } from './workload/administrator.ts'
+import { Buyers, staple } from './workload/buyers.ts'
 import { Cashier } from './workload/cashier.ts'
 import { ChaosCatalog } from './workload/catalog.ts'
 import { Clerk } from './workload/clerk.ts'
@@ -38,7 +47,8 @@ import { StoreManager, type StaffOptions } from './workload/store-manager.ts'
 type RunOptions = {
   readonly seed: number
   readonly nodes: number
-  readonly minutes: number
+  /** How long to inject random faults, or null for the short run. */
+  readonly minutes: number | null
   readonly shoppers: number
   /** Whether the clients slow down while nodes wait for a core. */
   readonly isPaced: boolean
@@ -66,7 +76,6 @@ const administratorsCount = 2
 const trackedCount = 4
 /** How many shoppers order before the faults begin. */
 const earlyShoppersCount = 4
-const progressIntervalMs = 15_000
 
 class Run {
   readonly #options: RunOptions
@@ -84,6 +93,7 @@ class Run {
   readonly #payer: Payer
   readonly #mailboxes: Mailboxes
   readonly #hoarder: Hoarder
+  readonly #buyers: Buyers
   #isOver = false
 
   constructor(options: RunOptions, cluster: ChaosCluster) {
@@ -102,7 +112,10 @@ class Run {
     this.#providers = new ChaosProviders(cluster, this.#random.fork('providers'))
     this.#payer = new Payer(this.#staff('payer'), this.#providers)
     this.#mailboxes = new Mailboxes(cluster)
-    this.#hoarder = new Hoarder((name, ip) => this.#createShopper(name, { hasAccount: false, ip }))
+    const createGuest = (name: string, ip: string): ChaosShopper =>
+      this.#createShopper(name, { hasAccount: false, ip })
+    this.#hoarder = new Hoarder(createGuest)
+    this.#buyers = new Buyers(cluster, this.#client('auditor'), createGuest)
   }
 
   readonly #over = (): boolean => this.#isOver
@@ -148,9 +161,11 @@ class Run {
   async perform(): Promise<void> {
     const { nodes, minutes, shoppers, print, only } = this.#options
     const environment = { ...(await this.#providers.start()), ...(await this.#mailboxes.start()) }
+    print(`Starting ${nodes} nodes`)
     await this.#cluster.begin(nodes, environment)
+    print('Opening the shop: products, stock, and the first orders and payments')
     const administrators = this.#administrators()
-    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting, hoarded.handle])
+    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting, hoarded.handle, staple.handle])
       await administrators[0]?.put(handle)
     await this.#manager.open(
       this.#wares.steady.slice(0, trackedCount).map((handle) => this.#wares.toSku(handle)),
@@ -163,35 +178,34 @@ class Run {
     await this.#hoarder.open()
     await this.#payer.open()
     await this.#clerk.open(hoarded.sku)
-    print(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
+    print('Injecting faults while shoppers order')
     const scene = new Scene({
       cluster: this.#cluster,
       random: this.#random.fork('nemesis'),
       homes: () => this.#shoppers.flatMap(({ home }) => home ?? []),
       isOver: this.#over,
+      buyers: this.#buyers,
+      print,
     })
-    const timer = setTimeout(() => (this.#isOver = true), minutes * 60_000)
-    const progress = setInterval(() => {
-      const slowdown = this.#pace.slowdown.toFixed(1)
-      print(`${scene.faults} faults, ${this.#cluster.recorder.operations} operations, slowdown ${slowdown}`)
-    }, progressIntervalMs)
+    const timer = minutes === null ? undefined : setTimeout(() => (this.#isOver = true), minutes * 60_000)
     try {
       await this.#work(administrators, new Nemesis(scene, only))
     } finally {
       this.#isOver = true
       clearTimeout(timer)
-      clearInterval(progress)
     }
-    print('everything heals')
+    print('Comparing the orders, carts and payments on all nodes')
     this.#mailboxes.heal()
     await this.#providers.settle()
     await recordEnd(this.#cluster, this.#shoppers)
     await recordBooks(this.#cluster, this.#manager, this.#cashier, this.#providers.listRefundTokens())
+    print('Waiting for the last e-mails and webhooks')
     await this.#mailboxes.record()
     await this.#providers.record()
     await this.#images.record()
     await this.#programs.record()
-    print('a backup is restored twice, and the shops are off for days')
+    if (minutes === null) return
+    print('Restoring a backup twice, and turning the shops off for days')
     await restoreTwice(this.#cluster)
   }
 
@@ -204,7 +218,7 @@ class Run {
   async #work(administrators: readonly Administrator[], nemesis: Nemesis): Promise<void> {
     const random = this.#random.fork('intruder')
     const { adminToken } = this.#cluster
-    const { patience } = this.#options
+    const { patience, minutes, only } = this.#options
     const token = (): string | null => this.#shoppers.find((shopper) => shopper.token !== null)?.token ?? null
     const intruder = {
       client: this.#client('intruder'),
@@ -227,8 +241,10 @@ class Run {
       observe(this.#cluster, this.#pace, this.#over),
       this.#programs.work(this.#pace, this.#over),
       this.#images.work(this.#pace, this.#over),
-      nemesis.run(),
     ]
+    // A timed run has enough orders without the steady buyers, whose load would not adapt to the machine.
+    if (minutes !== null) works.push(nemesis.run())
+    else works.push(nemesis.runInOrder(only ?? shortRunKinds), this.#buyers.work(this.#over))
     const watched = works.map(async (work) => {
       try {
         await work
@@ -244,20 +260,16 @@ class Run {
 
 function write(directory: string, summary: Summary): void {
   writeFileSync(join(directory, 'summary.json'), `${JSON.stringify(summary, null, 2)}\n`)
-  writeFileSync(join(directory, 'summary.md'), `${renderMarkdown(summary)}\n`)
+  writeFileSync(join(directory, 'summary.md'), `${renderMarkdown(summary)}\n\n${renderVerdicts(summary)}\n`)
 }
 
 async function execute(options: RunOptions, cluster: ChaosCluster): Promise<void> {
-  const { recorder } = cluster
   const unwatch = watchOwnStalls(cluster)
   const abandon = (): void => [...cluster.hosts, ...cluster.outsiders].forEach((host) => host.abandon())
   process.prependOnceListener('exit', abandon)
   const run = new Run(options, cluster)
   try {
-    await run.perform()
-  } catch (error) {
-    const why = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    recorder.add({ type: 'final', of: 'stuck', why, atMs: recorder.nowMs() })
+    await noteStuck(cluster, () => run.perform())
   } finally {
     unwatch()
     await run.close()
@@ -271,12 +283,18 @@ export async function runChaos(options: RunOptions): Promise<RunResult> {
   removeLeftovers()
   // If the run throws, the cleanup stays registered.
   const cancelCleanup = removeOnExit()
-  const { seed, nodes, minutes, command, patience } = options
-  const abilities: Abilities = await probeAbilities(options.abilities)
-  const missing = explainUnavailable(abilities, options.abilities)
+  const { seed, nodes, minutes, command, patience, only } = options
+  // The short run takes only the abilities that it uses, because an adjustable clock slows a node down.
+  const isNeeded = (name: AbilityName): boolean =>
+    minutes !== null || name === 'priority' || needsAbility(only ?? shortRunKinds, name)
+  const isWanted = (name: AbilityName): boolean => isNeeded(name) && options.abilities(name)
+  const abilities: Abilities = await probeAbilities(isWanted)
+  const missing = explainUnavailable(abilities, isWanted)
+  for (const line of describeMissingAbilities(abilities, isWanted)) options.print(line)
   const directory = mkdtempSync(join(tmpdir(), runPrefix))
   const recorder = new Recorder(join(directory, 'history.jsonl'))
-  recorder.add({ type: 'run', seed, nodes, minutes, command, patience, atMs: recorder.nowMs() })
+  const lacks = abilityNames.filter((name) => !abilities[name].available)
+  recorder.add({ type: 'run', seed, nodes, minutes, command, patience, only, lacks, atMs: recorder.nowMs() })
   const cluster = await ChaosCluster.prepare(directory, recorder, abilities)
   await execute(options, cluster)
   cancelCleanup()

@@ -2,10 +2,23 @@
 
 import { countCoverage } from '../sim/checkers/books.ts'
 import { listOrdersOf } from './checkers/hoarding.ts'
+import type { AbilityName } from './harness/abilities.ts'
 import { cartChangeKinds, type History, type Kind } from './history.ts'
 
 /** A shorter run on a busy machine may have no order and no catalog read by chance. */
 const longRunMinutesMin = 1
+/** The length of the release's run. */
+const fullRunMinutes = 10
+/** The minimums for a full run, scaled for other lengths. */
+const faultsPerFullRunMin = 200
+/** Paced clients make about twice as many on two slow cores. */
+const operationsPerFullRunMin = 4_000
+/** The counts of `countShopFaults` that depend on an ability of the machine. */
+const neededAbilities: { readonly [what: string]: AbilityName } = {
+  'failed fsyncs': 'failing fsync',
+  'restores with open orders': 'clock jumps',
+  downtimes: 'clock jumps',
+}
 /** The clerk reaches these before the faults begin. */
 const clerksMarks = [
   'edited orders',
@@ -50,11 +63,27 @@ export function countShopFaults(history: History): { readonly [what: string]: nu
   }
 }
 
+/** Returns what a run did too rarely for its length. A missing ability excuses only what needs it. */
+export function findVolumeShortfalls(history: History): string[] {
+  const { minutes, only = null, lacks = [] } = history.run
+  const share = (minutes ?? 0) / fullRunMinutes
+  const faults = history.faults.filter(({ phase }) => phase === 'begin').length
+  const found: string[] = []
+  if (only === null && faults < faultsPerFullRunMin * share) found.push('the run had too few faults')
+  if (history.operations.length < operationsPerFullRunMin * share)
+    found.push('the run had too few operations')
+  if (share < 1 || only !== null) return found
+  for (const [what, count] of Object.entries(countShopFaults(history)))
+    if (count === 0 && !lacks.some((name) => name === neededAbilities[what]))
+      found.push(`the run had no ${what}`)
+  return found
+}
+
 /** Returns the reasons why a history does not count as a test. Empty if it counts. */
 export function findShortfalls(history: History): string[] {
   const hasSucceeded = (...kinds: readonly Kind[]): boolean =>
     history.operations.some(({ kind, outcome }) => outcome === 'ok' && kinds.includes(kind))
-  const isLong = history.run.minutes >= longRunMinutesMin
+  const isLong = (history.run.minutes ?? 0) >= longRunMinutesMin
   const found: string[] = []
   // The event consumers' state is recorded last.
   if (history.final('program').length === 0) found.push('the run did not reach its end')
@@ -62,6 +91,11 @@ export function findShortfalls(history: History): string[] {
     if (history.final(part).length === 0) found.push(`no final state of "${part}" was recorded`)
   if (history.faults.length === 0) found.push('no fault happened')
   if (isLong && !hasSucceeded('catalog.read', 'catalog.list')) found.push('no catalog read succeeded')
+  const firstFaultMs = history.faults[0]?.atMs ?? Infinity
+  const hasSoldUnderFaults = history.attempts.some(
+    ({ kind, status, calledMs }) => kind === 'order.place' && status === 201 && calledMs > firstFaultMs,
+  )
+  if (history.run.minutes === null && !hasSoldUnderFaults) found.push('no order was confirmed under faults')
   if (!hasSucceeded(...cartChangeKinds)) found.push('no cart change succeeded')
   if (isLong && !hasSucceeded('order.place')) found.push('no order succeeded')
   const [coverage] = history.final('books').map(({ books }) => countCoverage(books))

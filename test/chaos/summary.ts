@@ -2,10 +2,11 @@
 
 import { cartChanges, lateOrders } from './checkers/availability.ts'
 import { measureCountedTime, type CountedTime } from './checkers/counted-time.ts'
+import { measureSales, type Sales } from './checkers/sales.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
 import { cartChangeKinds, type History, type Operation } from './history.ts'
-import { countShopFaults } from './shortfalls.ts'
+import { countShopFaults, findShortfalls, findVolumeShortfalls } from './shortfalls.ts'
 import { Timeline } from './timeline.ts'
 
 /** A fault may still affect requests for this long after it began. */
@@ -28,6 +29,13 @@ export type Summary = {
   /** What the payment providers and the SMTP server saw, by name. */
   readonly providers: Row
   readonly shopFaults: Row
+  /** How many processes the faults ended with SIGKILL. */
+  readonly kills: number
+  readonly sales: Sales
+  readonly isShortRun: boolean
+  readonly hadPriority: boolean
+  /** Why the run tested too little, if it did. */
+  readonly shortfalls: readonly string[]
   readonly latency: CountedTime
   readonly violations: readonly Violation[]
 }
@@ -121,6 +129,13 @@ function providerRow(history: History): Row {
   }
 }
 
+/** Leaves out the kills after the first final record, which belong to the scenarios and the cleanup. */
+function countKills({ exits, finals }: History): number {
+  const endMs = finals[0]?.atMs ?? Infinity
+  return exits.filter(({ signal, expected, atMs }) => signal === 'SIGKILL' && expected && atMs < endMs).length
+}
+
+/** Computes the figures of a run. `abilities` is null for a history that was read from a file. */
 export function summarize(history: History, abilities: Abilities | null, violations: Violation[]): Summary {
   const timeline = new Timeline(history)
   const { counted, late } = cartChanges(history, timeline)
@@ -141,6 +156,11 @@ export function summarize(history: History, abilities: Abilities | null, violati
     lateOrders: lateOrders(history, timeline).length,
     providers: providerRow(history),
     shopFaults: countShopFaults(history),
+    kills: countKills(history),
+    sales: measureSales(history, timeline),
+    isShortRun: history.run.minutes === null,
+    hadPriority: history.run.lacks?.includes('priority') !== true,
+    shortfalls: [...findShortfalls(history), ...findVolumeShortfalls(history)],
     latency: measureCountedTime(history),
     violations,
   }
@@ -156,21 +176,9 @@ function table(rows: readonly Row[]): string[] {
   ]
 }
 
-function formatVerdict({ violations, latency }: Summary): string {
-  if (violations.length > 0)
-    return `${violations.length} violations${latency.isConclusive ? '' : ', and inconclusive on latency'}`
-  return latency.isConclusive ? 'clean' : 'no violations, but inconclusive on latency'
-}
-
-function formatCountedTime({ totalMs, countedMs }: CountedTime): string {
-  const [counted, total] = [countedMs, totalMs].map((ms) => Math.round(ms / 1_000))
-  const percent = Math.floor((100 * countedMs) / totalMs)
-  return `${counted} of the ${total} s with faults count for latency (${percent}%)`
-}
-
 /** Renders the summary as Markdown. */
 export function renderMarkdown(summary: Summary): string {
-  const { command, seconds, faults, operations, attempts, violations, latency } = summary
+  const { command, seconds, faults, operations, attempts, violations } = summary
   const { counted, late } = summary.cartChanges
   const abilities = Object.entries(summary.abilities).map(([name, what]) => `- ${name}: ${what}`)
   const found = violations
@@ -178,13 +186,12 @@ export function renderMarkdown(summary: Summary): string {
     .map(({ guarantee, text, atMs }) => `- **${guarantee}** at ${(atMs / 1_000).toFixed(1)} s: ${text}`)
   const more = violations.length - found.length
   return [
-    `# Chaos: ${formatVerdict(summary)}`,
+    '# Chaos run',
     '',
     `\`${command}\``,
     '',
     `${faults} faults, ${operations} operations (${attempts} requests) in ${seconds} s.`,
     `${late} of ${counted} covered cart changes missed their deadline, and ${summary.lateOrders} orders.`,
-    `${formatCountedTime(latency)}. In the rest, a node or the clients waited for a core.`,
     '',
     '## What this machine allowed',
     '',

@@ -5,6 +5,7 @@
 
 import type { Attempt, History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
+import { stalledMs } from './availability.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Connected nodes must reject a revoked token within this time. */
@@ -51,10 +52,16 @@ function checkRevocations(history: History, timeline: Timeline): Violation[] {
       timeline.hasAtMostUnavailable(0, endedMs - revocationDelayMs, calledMs)
     )
   }
-  return history.attempts.filter(isLate).map(({ node, input, returnedMs }) => ({
-    guarantee: 'P10',
-    text: `${node} accepted a revoked session of ${input.user}`,
-    atMs: returnedMs,
+  // A node that got no core may not have read the revocation yet, which makes it slow and not wrong.
+  const isExplainedByStalls = ({ input, calledMs }: Attempt): boolean => {
+    const endedMs = ended.get(input.key ?? '') ?? 0
+    const runningMs = calledMs - endedMs - stalledMs(history, endedMs, calledMs)
+    return runningMs <= revocationDelayMs * history.run.patience
+  }
+  return history.attempts.filter(isLate).map((attempt) => ({
+    guarantee: isExplainedByStalls(attempt) ? 'latency' : 'P10',
+    text: `${attempt.node} accepted a revoked session of ${attempt.input.user}`,
+    atMs: attempt.returnedMs,
   }))
 }
 

@@ -12,6 +12,7 @@ import { mail } from './mail.ts'
 import { nodes } from './nodes.ts'
 import { orders } from './orders.ts'
 import { payments } from './payments.ts'
+import { sales } from './sales.ts'
 import { scenarios } from './scenarios.ts'
 import { staffOrders } from './staff-orders.ts'
 import { timelines } from './timelines.ts'
@@ -21,6 +22,7 @@ const checkers: readonly Checker[] = [
   nodes,
   catalog,
   orders,
+  sales,
   staffOrders,
   books,
   hoarding,

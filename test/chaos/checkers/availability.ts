@@ -21,7 +21,7 @@ const stalledReadMs = 1_000
 const successStatuses: ReadonlySet<number> = new Set([200, 304, 404])
 
 /** Returns the time in an interval during which the clients or a node were starved of CPU. */
-function stalledMs({ stalls }: History, fromMs: number, toMs: number): number {
+export function stalledMs({ stalls }: History, fromMs: number, toMs: number): number {
   return stalls
     .filter(({ atMs, lastedMs }) => atMs - lastedMs < toMs && atMs > fromMs)
     .reduce((sum, { lastedMs }) => sum + lastedMs, 0)
@@ -38,7 +38,7 @@ function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
     return timeline.isServing(node, calledMs, returnedMs)
   }
   return history.attempts.filter(isFailure).map((attempt) => ({
-    guarantee: 'progress',
+    guarantee: 'latency',
     text:
       `a read of the catalog at live ${attempt.node} returned ${attempt.status} ` +
       `${attempt.problem ?? attempt.output.detail ?? ''}`,
@@ -116,7 +116,7 @@ function checkCartLatency(history: History, timeline: Timeline): Violation[] {
   const text =
     `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: ` +
     `operations ${reported.join(', ')}`
-  return [{ guarantee: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
+  return [{ guarantee: 'latency', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
 /** The refusals that require a complete cart. */
@@ -159,7 +159,7 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
 
 function checkOrderLatency(history: History, timeline: Timeline): Violation[] {
   return lateOrders(history, timeline).map(({ operation, tookMs }) => ({
-    guarantee: 'progress',
+    guarantee: 'latency',
     text:
       `order (operation ${operation.number} of ${operation.process}) ` +
       `was not accepted for ${Math.round(tookMs)} ms although a quorum was connected: ` +

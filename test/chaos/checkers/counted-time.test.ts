@@ -1,26 +1,26 @@
 import { expect, test } from 'vitest'
 import { History, type HistoryLine } from '../history.ts'
-import { renderMarkdown, summarize } from '../summary.ts'
+import { summarize } from '../summary.ts'
 import { PerfectShop } from './good-history.ts'
 
 /** Summarizes a correct run of a minute, with stalls whose times count from when its faults begin. */
 function summarizeWith(...stalls: [fromSeconds: number, toSeconds: number][]) {
   const lines = new PerfectShop(1).run().map((line) => (line.type === 'run' ? { ...line, minutes: 1 } : line))
-  const beganMs = new History(lines).views[0]!.calledMs
+  const firstPoll = new History(lines).views[0]!
+  const beganMs = firstPoll.calledMs
+  lines.push({ ...firstPoll, atMs: beganMs + 61_000 })
   const added = stalls.map(([from, to]): HistoryLine => {
     return { type: 'stall', who: 'nodes', atMs: beganMs + 1_000 * to, lastedMs: 1_000 * (to - from) }
   })
   return summarize(new History([...lines, ...added]), null, [])
 }
 
-test('a run that counts four fifths of its time is clean, whatever precedes or follows it', () => {
+test('a run that counts four fifths of its time is conclusive, whatever precedes or follows it', () => {
   const summary = summarizeWith([-30, 2], [20, 29], [59, 200])
   expect(summary.latency).toEqual({ totalMs: 60_000, countedMs: 48_000, isConclusive: true })
-  expect(renderMarkdown(summary)).toMatch(/^# Chaos: clean\n/)
 })
 
 test('a run that counts less is inconclusive on latency', () => {
   const summary = summarizeWith([10, 16], [20, 27])
   expect(summary.latency).toEqual({ totalMs: 60_000, countedMs: 47_000, isConclusive: false })
-  expect(renderMarkdown(summary)).toMatch(/^# Chaos: no violations, but inconclusive on latency\n/)
 })

@@ -16,9 +16,11 @@ export type CountedTime = {
  * Measures the time from the first poll of the nodes, with which the faults begin, until the clients stop.
  */
 export function measureCountedTime({ run, views, stalls }: History): CountedTime {
-  const totalMs = run.minutes * 60_000
   const fromMs = views[0]?.calledMs
-  if (fromMs === undefined) return { totalMs, countedMs: 0, isConclusive: false }
+  if (fromMs === undefined) return { totalMs: 0, countedMs: 0, isConclusive: false }
+  // A run that is aborted stops polling early.
+  const polledMs = (views.at(-1)?.atMs ?? fromMs) - fromMs
+  const totalMs = Math.min(polledMs, (run.minutes ?? Infinity) * 60_000)
   // A stall of the clients and one of a node may overlap. Both count, because both are excused.
   const stalledMs = stalls
     .map(({ atMs, lastedMs }) => Math.min(atMs, fromMs + totalMs) - Math.max(atMs - lastedMs, fromMs))

@@ -214,9 +214,9 @@ export const nodeCorruptions: CorruptionCase[] = [
   {
     what: 'nothing settles',
     guarantee: 'progress',
-    words: /healed/,
+    words: /n1 does not settle/,
     corrupt: (lines) => {
-      lines.push({ type: 'final', of: 'stuck', why: 'n1 does not settle', atMs: 1 })
+      lines.push({ type: 'final', of: 'stuck', why: 'n1 does not settle', isTimeout: true, atMs: 1 })
       return true
     },
   },
@@ -287,7 +287,7 @@ const laterMs = 1e6
 export const progressCorruptions: CorruptionCase[] = [
   {
     what: 'a live node does not show the catalog',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /a read of the catalog at live n1/,
     corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
@@ -299,7 +299,7 @@ export const progressCorruptions: CorruptionCase[] = [
   },
   {
     what: 'cart changes take too long',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /cart changes took too long/,
     corrupt: (lines) => {
       const changes = findIndexes(
@@ -322,7 +322,7 @@ export const progressCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an order is not accepted in time',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /was not accepted for/,
     corrupt: replaceOne(isAttempt(isPlaced), (line) => ({
       ...line,

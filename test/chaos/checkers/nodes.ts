@@ -29,7 +29,7 @@ function exits(history: History): Violation[] {
 function agreement(history: History): Violation[] {
   const found: Violation[] = history
     .final('stuck')
-    .map(({ why, atMs }) => ({ guarantee: 'progress', text: `when all had healed: ${why}`, atMs }))
+    .map(({ why, isTimeout, atMs }) => ({ guarantee: isTimeout ? 'progress' : 'error', text: why, atMs }))
   for (const { views, atMs } of history.final('views')) {
     const catalogs = new Set(views.map(({ catalog }) => `${catalog.version} ${catalog.digest}`))
     if (catalogs.size > 1)

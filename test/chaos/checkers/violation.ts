@@ -2,7 +2,10 @@ import type { History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 
 export type Violation = {
-  /** The id of a guarantee, such as `P2`, `progress` for liveness, or the kind of a scripted fault. */
+  /**
+   * The id of a guarantee, such as `P2`, or the kind of a scripted fault. `latency` is a missed availability
+   * target, `progress` a state that the cluster did not reach in time, and `error` a step that failed.
+   */
   readonly guarantee: string
   readonly text: string
   readonly atMs: number

@@ -1,4 +1,4 @@
-/** Probes which faults this machine supports beyond signals. The summary of a run lists them. */
+/** Probes which faults this machine supports beyond signals. A run names the others at its start. */
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -74,12 +74,17 @@ async function tryNamespaces(): Promise<string> {
   return 'network namespaces, veth and nft'
 }
 
+/** Changes the size of a tmpfs. Throws if its contents don't fit. */
+export async function resizeDisk(directory: string, sizeBytes: number): Promise<void> {
+  // By default, mount repeats the current options, whose uid is invalid inside a user namespace.
+  await command('mount', '--options-mode', 'ignore', '-o', `remount,size=${sizeBytes}`, directory)
+}
+
 async function trySmallDisk(): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), runPrefix))
   try {
     await command('mount', '-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', directory)
-    await command('mount', '-o', 'remount,size=2m', directory)
-    await command('umount', directory)
+    await resizeDisk(directory, 2 * 1024 * 1024).finally(() => command('umount', directory))
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
@@ -209,4 +214,22 @@ export function explainUnavailable(
       const denied = { name: `${name} (${abilities[name].why})`, isMet: false, remedy: null }
       return missing.length > 0 ? missing : [denied]
     })
+}
+
+const consequences: { readonly [Name in AbilityName]: string } = {
+  partitions: "Can't partition the network: that needs ip, nft, and root or user namespaces",
+  'small disks': "Can't fill disks: that needs root or user namespaces",
+  'failing fsync': "Can't make fsync fail: that needs strace, and the right to trace processes",
+  'clock jumps': "Can't change clocks: that needs faketime",
+  priority: "Can't give nodes real-time priority, so latency may be inconclusive: that needs root",
+}
+
+/** Returns a line for each needed ability that is missing: what the run can't do, and why. */
+export function describeMissingAbilities(
+  abilities: Abilities,
+  isNeeded: (name: AbilityName) => boolean,
+): string[] {
+  return abilityNames
+    .filter((name) => isNeeded(name) && !abilities[name].available)
+    .map((name) => consequences[name])
 }

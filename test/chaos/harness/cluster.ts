@@ -11,6 +11,7 @@ import { sendRequest, type HttpResponse, type Request } from '../workload/http.t
 import type { Abilities } from './abilities.ts'
 import { Host, type HostOptions } from './host.ts'
 import { Namespaces, loopback, type CutMode, type Network, type Pair } from './network.ts'
+import { TimeoutError } from './timeout.ts'
 
 /** Generous: these waits normally take seconds. */
 const waitTimeoutMs = 90_000
@@ -47,7 +48,7 @@ export async function until(
     const why = await check()
     if (why === null) return
     if (performance.now() > deadlineMs)
-      throw new Error(`timed out after ${timeoutMs} ms waiting until ${what}: ${why}`)
+      throw new TimeoutError(`timed out after ${timeoutMs / 1_000} s waiting until ${what}: ${why}`)
     await sleep(waitPollMs)
   }
 }

@@ -23,8 +23,9 @@ import { runtimeFlags } from '../../../node/process/runtime-flags.ts'
 import type { NodeCondition } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
 import { sendRequest } from '../workload/http.ts'
-import { clockEnvironment, command, fsyncArguments, priorityArguments } from './abilities.ts'
+import { clockEnvironment, command, fsyncArguments, priorityArguments, resizeDisk } from './abilities.ts'
 import type { NodeAddress } from './network.ts'
+import { TimeoutError } from './timeout.ts'
 
 /** Generous for a busy machine. A node is usually ready within two seconds. */
 const readyTimeoutMs = 60_000
@@ -150,7 +151,9 @@ export class Host {
     if (hasOwnClock && !existsSync(this.#clockFile)) writeFileSync(this.#clockFile, '+0s\n')
     const clock = existsSync(this.#clockFile) ? clockEnvironment(this.#clockFile) : {}
     const env = { ...process.env, ...environment, ...clock }
-    const child = spawn(program, args, { stdio: ['ignore', log, log], env })
+    // Linux can share the cores fairly between sessions (sched(7), "autogroup"). With one for each node, a
+    // starting node's threads don't starve the other nodes, even without real-time priority.
+    const child = spawn(program, args, { stdio: ['ignore', log, log], env, detached: true })
     closeSync(log)
     this.#child = child
     this.#exited = once(child, 'exit').then((end) => {
@@ -185,7 +188,7 @@ export class Host {
     while (!(await isReached())) {
       if (this.#child === null) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
       if (performance.now() > deadlineMs)
-        throw new Error(`${this.name} does not become ready:\n${this.logTail()}`)
+        throw new TimeoutError(`${this.name} does not become ready:\n${this.logTail()}`)
       await sleep(readyPollMs)
     }
   }
@@ -207,7 +210,7 @@ export class Host {
     const isOver = await Promise.race([this.#exited.then(() => true), sleep(stopTimeoutMs, false)])
     if (!isOver) {
       await this.kill()
-      throw new Error(`${this.name} did not end ${stopTimeoutMs / 1_000} s after SIGTERM`)
+      throw new TimeoutError(`${this.name} did not end ${stopTimeoutMs / 1_000} s after SIGTERM`)
     }
     this.set('dead')
     if (child.exitCode !== 0)
@@ -241,7 +244,7 @@ export class Host {
       )
       const pages = Math.ceil(used / pageBytes) + 1
       try {
-        await command('mount', '-o', `remount,size=${pages * pageBytes}`, this.dataDirectory)
+        await resizeDisk(this.dataDirectory, pages * pageBytes)
         return
       } catch (error) {
         // The node wrote in the meantime, and a tmpfs cannot shrink below its contents.
@@ -251,7 +254,7 @@ export class Host {
   }
 
   async emptyDisk(): Promise<void> {
-    await command('mount', '-o', `remount,size=${diskSizeBytes}`, this.dataDirectory)
+    await resizeDisk(this.dataDirectory, diskSizeBytes)
   }
 
   /** Makes every further fsync fail. The node must then exit. */

@@ -5,10 +5,13 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { AbilityName } from '../harness/abilities.ts'
+import { until } from '../harness/cluster.ts'
 import { networkFaults } from './network-faults.ts'
 import { lightOperatorFaults, operatorFaults } from './operator-faults.ts'
 import { lightProcessFaults, processFaults } from './process-faults.ts'
 import type { Fault, Scene } from './scene.ts'
+import { killBeforeReplication } from './unreplicated-orders.ts'
 
 /** The pause between faults, usually too short for the cluster to settle. */
 const quietMs = [
@@ -19,9 +22,28 @@ const lightQuietMs = [[1_500, 5_000]] as const
 /** How many times each kind of fault is scheduled regardless of its weight. */
 const roundsOfAll = 1
 
-const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults]
+const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults, killBeforeReplication]
 const lightFaults = [...lightProcessFaults, ...lightOperatorFaults]
 export const faultKinds = new Set([...heavyFaults, ...lightFaults].map(({ kind }) => kind))
+
+/** The faults of the short run, in their order. Few of them restart a node, which takes the most time. */
+export const shortRunKinds = [
+  'kill the primary',
+  'pause',
+  'full partition',
+  'full disk',
+  'kill before replication',
+  'one-way partition',
+  'hand-over',
+  'kill the primary',
+]
+/** The pause after each fault of the short run, in which the shop sells with all its nodes. */
+const recoveryMs = 1_000
+
+/** Returns whether one of these kinds of faults needs the ability. */
+export function needsAbility(kinds: readonly string[], name: AbilityName): boolean {
+  return [...heavyFaults, ...lightFaults].some(({ kind, needs }) => needs === name && kinds.includes(kind))
+}
 
 export class Nemesis {
   readonly #scene: Scene
@@ -42,6 +64,20 @@ export class Nemesis {
     await Promise.all([this.#injectHeavyFaults(), this.#injectLightFaults()])
   }
 
+  /** Injects one fault of each of these kinds in turn, except those that this machine does not support. */
+  async runInOrder(kinds: readonly string[]): Promise<void> {
+    const scene = this.#scene
+    for (const kind of kinds) {
+      const fault = [...this.#heavy, ...this.#light].find((one) => one.kind === kind)
+      if (fault === undefined || scene.isOver()) continue
+      await until(`"${kind}" is injected`, async () =>
+        (await fault.perform(scene)) ? null : 'it found no target',
+      )
+      await scene.cluster.whole()
+      await sleep(recoveryMs)
+    }
+  }
+
   async #injectHeavyFaults(): Promise<void> {
     const { isOver, random } = this.#scene
     let due: Fault[] = Array.from({ length: roundsOfAll }, () => random.shuffle(this.#heavy)).flat()
@@ -58,13 +94,13 @@ export class Nemesis {
 
   async #injectLightFaults(): Promise<void> {
     const { isOver } = this.#scene
-    const until = async (minMs: number): Promise<void> => {
+    const wait = async (minMs: number): Promise<void> => {
       const deadlineMs = performance.now() + minMs
       while (!isOver() && performance.now() < deadlineMs) await sleep(100)
     }
     while (!isOver() && this.#light.length > 0) {
       const [minMs, maxMs] = this.#scene.random.pick(lightQuietMs)
-      await until(this.#scene.random.between(minMs, maxMs))
+      await wait(this.#scene.random.between(minMs, maxMs))
       if (!isOver()) await this.#pick(this.#light).perform(this.#scene)
     }
   }

@@ -12,8 +12,6 @@ const cutMs = [
   [1_500, 3_500],
   [3_500, 6_000],
 ] as const
-/** Smaller clusters have no interesting minority partitions. */
-const hostsMin = 4
 
 function oneWay(from: readonly Host[], to: readonly Host[]): Pair[] {
   return from.flatMap((one) => to.map((other): Pair => [one.name, other.name]))
@@ -30,7 +28,7 @@ async function cut(
   pairs: readonly Pair[],
 ): Promise<boolean> {
   const { cluster } = scene
-  if (struck.length === 0 || cluster.hosts.length < hostsMin) return false
+  if (struck.length === 0) return false
   const detail = pairs.map(([from, to]) => `${from}>${to}`).join(' ')
   return await scene.fault(
     kind,

@@ -8,6 +8,7 @@ import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { AbilityName } from '../harness/abilities.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
+import type { Buyers } from '../workload/buyers.ts'
 
 /** A kind of fault. `perform` resolves once it has healed, with false if it was not possible. */
 export type Fault = {
@@ -23,22 +24,27 @@ export class Scene {
   /** Returns the shoppers' last known home servers. */
   readonly #homes: () => readonly string[]
   readonly isOver: () => boolean
+  readonly buyers: Buyers
+  readonly #print: (text: string) => void
   #faults = 0
-  readonly counts = new Map<string, number>()
 
   constructor(options: {
     cluster: ChaosCluster
     random: SeededRandom
     homes: () => readonly string[]
     isOver: () => boolean
+    buyers: Buyers
+    print: (text: string) => void
   }) {
     this.cluster = options.cluster
     this.random = options.random
     this.#homes = options.homes
     this.isOver = options.isOver
+    this.buyers = options.buyers
+    this.#print = options.print
   }
 
-  /** Runs `work` as one fault on the given nodes, and records its start and end. */
+  /** Runs `work` as one fault on the given nodes, prints it, and records its start and end. */
   async fault(
     kind: string,
     nodes: readonly Host[],
@@ -55,14 +61,11 @@ export class Scene {
       ...(detail === undefined ? {} : { detail }),
     } as const
     recorder.add({ ...line, phase: 'begin', atMs: recorder.nowMs() })
+    const targets = nodes.length === 0 ? '' : `: ${line.nodes.join(', ')}`
+    this.#print(`  ${kind}${targets}${detail === undefined ? '' : ` (${detail})`}`)
     await work()
     recorder.add({ ...line, phase: 'end', atMs: recorder.nowMs() })
-    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
     return true
-  }
-
-  get faults(): number {
-    return this.#faults
   }
 
   /**

@@ -44,6 +44,7 @@ export class EventConsumers {
   #secret = ''
   #requests = 0
   #isAway = false
+  #isHealed = false
 
   constructor(cluster: ChaosCluster, random: SeededRandom) {
     this.#cluster = cluster
@@ -79,6 +80,8 @@ export class EventConsumers {
         await sleep(this.#random.between(outageMinMs, outageMaxMs))
         this.#isAway = !this.#isAway
       }
+      // The shop waits as long as an event has been failing, so one more failure could outlast the run.
+      this.#isHealed = true
       this.#isAway = false
     }
     await Promise.all([read(), comeAndGo()])
@@ -101,7 +104,7 @@ export class EventConsumers {
     if (this.#isAway) return void request.socket.destroy()
     const body = await text(request)
     this.#requests += 1
-    const isFailing = this.#requests % failsEvery === 0
+    const isFailing = !this.#isHealed && this.#requests % failsEvery === 0
     if (isFailing && this.#random.chance(0.5)) return void response.writeHead(500).end('not now')
     if (!this.#isSigned(request.headers, body)) return void response.writeHead(401).end('not signed')
     const event = JSON.parse(body) as EventDocument

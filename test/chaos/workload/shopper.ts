@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { countries } from '../../sim/clients/checkout-settings.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import { until } from '../harness/cluster.ts'
-import type { RecordedRequest, CartSeen, Kind } from '../history.ts'
+import type { Host } from '../harness/host.ts'
+import type { RecordedRequest, CartSeen, Kind, OrderSeen } from '../history.ts'
 import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationSpec, OperationResult } from './client.ts'
 import type { Request } from './http.ts'
@@ -119,12 +120,28 @@ export class ChaosShopper {
   /** Orders one line under a new identity, and does not pay. */
   async buyAsNewGuest(sku: string, quantity: number): Promise<void> {
     this.#forget()
-    await this.#arrive()
+    await this.addToCart(sku, quantity)
+    await this.checkOut()
+  }
+
+  /** Adds a line to the cart, as a new guest if there is no session. */
+  async addToCart(sku: string, quantity: number): Promise<void> {
+    if (this.#isLost) this.#forget()
+    if (this.#token === null) await this.#arrive()
     if (this.#token !== null) await this.#change('cart.add', 'POST', '/api/cart/items', { sku, quantity })
+  }
+
+  /** Orders the cart. With `at`, sends one request to that node, and does not retry. */
+  async checkOut(at?: Host): Promise<OrderSeen | null> {
     const seen = this.#lastCart
-    if (seen === null) return
+    if (seen === null) return null
     const choices = { contact: { email: this.#address } }
-    await this.#place({ key: this.#key(), hash: '*', total: seen.total, seen, choices, id: null }, true)
+    const ordered: Ordered = { key: this.#key(), hash: '*', total: seen.total, seen, choices, id: null }
+    const { attempt } = await this.#place(
+      ordered,
+      at === undefined ? { chases: true } : { at, insists: false },
+    )
+    return attempt.output.order ?? null
   }
 
   async shop(): Promise<void> {
@@ -260,7 +277,7 @@ export class ChaosShopper {
       id: null,
     }
     this.#orders = [...this.#orders, ordered].slice(-ordersRemembered)
-    await this.#place(ordered, random.chance(0.7))
+    await this.#place(ordered, { chases: random.chance(0.7) })
   }
 
   /**
@@ -283,21 +300,23 @@ export class ChaosShopper {
     return { hash: seen.hash, total: seen.total }
   }
 
-  async #place(ordered: Ordered, chases: boolean): Promise<void> {
+  async #place(ordered: Ordered, retries: Partial<OperationSpec>): Promise<OperationResult> {
     const { key, hash, total, seen, choices } = ordered
     const input = { hash, total, seen: seen.items }
-    const more = { key, json: { hash, ...choices }, chases }
-    const done = await this.#send('order.place', 'POST', '/api/orders', input, 'order', orderTimeoutMs, more)
+    const more = { key, json: { hash, ...choices }, ...retries }
+    const timeoutMs = retries.insists === false ? userTimeoutMs : orderTimeoutMs
+    const done = await this.#send('order.place', 'POST', '/api/orders', input, 'order', timeoutMs, more)
     ordered.id = done.attempt.output.order?.id ?? ordered.id
     const { shortages = [] } = (done.response.json ?? {}) as { shortages?: { sku: string }[] }
     for (const { sku } of shortages)
       if (!this.#isLost) await this.#change('cart.remove', 'DELETE', `/api/cart/items/${sku}`, { sku })
     if (done.attempt.problem === 'unpaid-limit' && !this.#isLost) await this.#act('clear')
+    return done
   }
 
   /** Resends an earlier order with the same idempotency key, which must not change it. */
   async #orderAgain(): Promise<void> {
-    if (this.#orders.length > 0) await this.#place(this.#options.random.pick(this.#orders), true)
+    if (this.#orders.length > 0) await this.#place(this.#options.random.pick(this.#orders), { chases: true })
   }
 
   async #readOrder(kind: Kind, method: string, suffix: string): Promise<void> {

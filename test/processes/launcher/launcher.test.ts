@@ -336,7 +336,7 @@ test('a usage error is reported in one line, without the full help', async () =>
       code: 2,
       stdout: '',
       stderr:
-        'launch-cluster: start needs a node, such as n1\n' +
+        'launch-cluster: start needs a node, such as n1 or primary\n' +
         'launch-cluster.sh --help lists all commands and options\n',
     })
     const unknown = await cluster.run('up', '--frob')

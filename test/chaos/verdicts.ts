@@ -85,7 +85,7 @@ function renderVerdict(label: string, { result, reason, details }: Verdict): str
   return [`${label} ${result.toUpperCase()}. ${reason}`, ...shown.map((detail) => `  - ${detail}`)]
 }
 
-function renderFigures({ faults, kills, sales }: Findings, safety: Verdict): string[] {
+function renderFigures({ faults, kills, sales, isShortRun }: Findings, safety: Verdict): string[] {
   if (faults === 0) return []
   const orders = [String(sales.confirmed)]
   if (sales.lost > 0) orders.push(`at least ${sales.lost} lost`)
@@ -96,6 +96,7 @@ function renderFigures({ faults, kills, sales }: Findings, safety: Verdict): str
     `Orders confirmed:     ${orders.join(', ')}`,
     `Longest gap in sales: ${formatSeconds(sales.gapWithMajorityMs)} with a majority of the nodes up, ` +
       `${formatSeconds(sales.gapMs)} overall`,
+    ...(isShortRun ? [] : ['                      (including times in which no shopper tried to order)']),
     '',
   ]
 }

@@ -114,14 +114,16 @@ export const catalogCorruptions: CorruptionCase[] = [
       const browses = findIndexes(lines, isBrowse)
       const [first] = browses
       const later = browses.find((place) => {
-        const [one, other] = [lines[first ?? 0] as Attempt, lines[place] as Attempt]
+        const one = lines[first ?? 0] as Attempt
+        const other = lines[place] as Attempt
         return one.output.products?.some(
           ({ handle, version }) =>
             (other.output.products?.find((product) => product.handle === handle)?.version ?? 0) > version,
         )
       })
       if (first === undefined || later === undefined) return false
-      const [old, line] = [lines[first] as Attempt, lines[later] as Attempt]
+      const old = lines[first] as Attempt
+      const line = lines[later] as Attempt
       const version = line.output.version ?? 0
       const output = { version, products: old.output.products ?? [] }
       // The write's own response still shows the new version.
@@ -212,9 +214,9 @@ export const nodeCorruptions: CorruptionCase[] = [
   {
     what: 'nothing settles',
     guarantee: 'progress',
-    words: /healed/,
+    words: /n1 does not settle/,
     corrupt: (lines) => {
-      lines.push({ type: 'final', of: 'stuck', why: 'n1 does not settle', atMs: 1 })
+      lines.push({ type: 'final', of: 'stuck', why: 'n1 does not settle', isTimeout: true, atMs: 1 })
       return true
     },
   },
@@ -285,7 +287,7 @@ const laterMs = 1e6
 export const progressCorruptions: CorruptionCase[] = [
   {
     what: 'a live node does not show the catalog',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /a read of the catalog at live n1/,
     corrupt: replaceOne(isBrowse, (line) => ({
       ...line,
@@ -297,7 +299,7 @@ export const progressCorruptions: CorruptionCase[] = [
   },
   {
     what: 'cart changes take too long',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /cart changes took too long/,
     corrupt: (lines) => {
       const changes = findIndexes(
@@ -320,7 +322,7 @@ export const progressCorruptions: CorruptionCase[] = [
   },
   {
     what: 'an order is not accepted in time',
-    guarantee: 'progress',
+    guarantee: 'latency',
     words: /was not accepted for/,
     corrupt: replaceOne(isAttempt(isPlaced), (line) => ({
       ...line,

@@ -56,6 +56,10 @@ function matchKey({ key }: TableSchema): string {
   return key.map((name) => `"${name}" = ?`).join(' AND ')
 }
 
+function identify(key: RowKey): Value {
+  return key.length === 1 ? (key[0] as Value) : JSON.stringify(key)
+}
+
 function measure(row: readonly Value[]): number {
   let length = row.length * valueOverheadLength
   for (const value of row) {
@@ -143,10 +147,13 @@ export class Changesets {
   }
 
   /**
-   * Writes a changeset, inside the caller's transaction. A column that it does not name gets its default.
-   * @throws InvariantError if it names a table or column that this release lacks.
+   * Writes the net effect of consecutive changesets, inside the caller's transaction. A column that they do
+   * not name gets its default.
+   * @throws InvariantError if they name a table or column that this release lacks.
    */
-  store(changeset: Changeset): void {
+  store(...changesets: Changeset[]): void {
+    const byTable = Map.groupBy(changesets.flat(), ({ table }) => table)
+    const changeset = [...byTable.values()].flatMap((all) => this.#merge(all))
     this.#isStoring = true
     try {
       for (const changes of changeset) this.#storeTable(changes)
@@ -154,6 +161,28 @@ export class Changesets {
       this.#isStoring = false
     }
     this.#tentative?.push(...changeset)
+  }
+
+  /** Keeps only the last change of each row, because most commands of a batch write the same counters. */
+  #merge(all: TableChanges[]): TableChanges[] {
+    const { table, columns } = all[0]!
+    if (all.length === 1 || all.some((changes) => changes.columns !== columns)) return all
+    const keyLength = this.#getSchema(table).key.length
+    const put = new Map<Value, RowKey>()
+    const deleted: RowKey[] = []
+    for (const changes of all) {
+      for (const key of changes.deleted ?? []) {
+        put.delete(identify(key))
+        deleted.push(key)
+      }
+      for (const row of changes.put) put.set(identify(row.slice(0, keyLength)), row)
+    }
+    return [{ table, columns, put: [...put.values()], deleted }]
+  }
+
+  #getSchema(table: string): TableSchema {
+    assert(Object.hasOwn(this.#tables, table), `this release has table ${table}`)
+    return this.#tables[table]!
   }
 
   #storeTable(changes: TableChanges): void {
@@ -174,8 +203,7 @@ export class Changesets {
 
   #getPutSql(table: string, columns: string): string {
     return this.#putSql.getOrInsertComputed(`${table} ${columns}`, () => {
-      assert(this.#names.includes(table), `this release has table ${table}`)
-      const known = this.#tables[table]!.columns.map(({ name }) => name)
+      const known = this.#getSchema(table).columns.map(({ name }) => name)
       const names = columns.split(',')
       for (const name of names) assert(known.includes(name), `this release has column ${table}.${name}`)
       return `INSERT OR REPLACE INTO "${table}" (${quote(names)}) VALUES (${names.map(() => '?').join()})`
@@ -201,7 +229,7 @@ export class Changesets {
     const { database } = this.#connection
     database.function('note_key', { varargs: true }, (number, ...key) => {
       const keys = this.#written?.getOrInsertComputed(this.#names[number as number]!, () => new Map())
-      keys?.set(key.length === 1 ? (key[0] as Value) : JSON.stringify(key), key as RowKey)
+      keys?.set(identify(key as RowKey), key as RowKey)
       return null
     })
     const rowsByEvent = { INSERT: ['new.'], UPDATE: ['old.', 'new.'], DELETE: ['old.'] }

@@ -11,12 +11,15 @@ import type { LogStore } from '../log/store.ts'
 import type { LogEntry, RaftConfig } from '../raft/types.ts'
 import { decodeEntry, extendChecksum, isLargeEntry, readChangeset, type EntryData } from './entry.ts'
 import type { ShopDatabase } from './shop.ts'
-import { recordStateDigest } from './state-digest.ts'
+import { checkState, recordStateDigest } from './state-digest.ts'
 
 /** Most log entries applied in one transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256
 /** Most bytes of log entries applied in one transaction: about 12 ms of work. */
 const applySizeBytesMax = 256 * 1024
+
+/** These end a batch: a digest needs the rows at its own entry, and a node may halt at a new level. */
+const lastKinds = new Set<string>([checkState.kind, finalizeUpgrade.kind])
 
 /** A log entry and its data, which is null for config and no-op entries. */
 type ParsedEntry = { readonly entry: LogEntry; readonly data: EntryData | null }
@@ -117,6 +120,7 @@ export class Applier implements StateMachine {
     const { shop } = this.#options
     const storeAll = (): AppliedEntry[] => {
       const { version } = shop.versions.current()
+      shop.changesets.store(...parsed.map(({ data }) => (data === null ? [] : readChangeset(data))))
       let checksum = shop.logChecksum()
       const done = parsed.map(({ entry, data }) => {
         const { index, term } = entry
@@ -124,7 +128,6 @@ export class Applier implements StateMachine {
         if (data.previousChecksum !== checksum)
           throw new InvariantError('its rows were computed on another history')
         checksum = extendChecksum(checksum, entry.data)
-        shop.changesets.store(readChangeset(data))
         return { index, term, effect: recordStateDigest(shop, data) ?? data.effect }
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
@@ -140,13 +143,13 @@ export class Applier implements StateMachine {
   }
 }
 
-/** A batch ends with a large entry, or with a change of the feature level, after which a node may halt. */
+/** Parses entries up to the first that is large, or of one of the `lastKinds`. */
 function parseBatch(entries: readonly LogEntry[]): ParsedEntry[] {
   const parsed: ParsedEntry[] = []
   for (const entry of entries) {
     const data = entry.kind === 'command' ? decodeEntry(entry) : null
     parsed.push({ entry, data })
-    if (data !== null && (isLargeEntry(data) || data.kind === finalizeUpgrade.kind)) break
+    if (data !== null && (isLargeEntry(data) || lastKinds.has(data.kind))) break
   }
   return parsed
 }

@@ -57,7 +57,7 @@ export class Evaluator implements CommandEvaluator {
       const unapplied = this.readUnapplied(log)
       if (unapplied === null) return []
       changesets.tentatively(() => {
-        for (const entry of unapplied.entries) changesets.store(readChangeset(entry))
+        changesets.store(...unapplied.entries.map(readChangeset))
         let previousChecksum = unapplied.checksum
         let length = 0
         for (running of requests) {

@@ -6,8 +6,17 @@ import { runCommand } from '../../../../node/core/state/apply.ts'
 import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import { application } from '../../../../node/modules.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
+import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { TestStateMachine, intent, memoryStores, orderId, replace, tag } from '../../../fixtures/stores.ts'
+import {
+  TestStateMachine,
+  intent,
+  memberJoin,
+  memoryStores,
+  orderId,
+  replace,
+  tag,
+} from '../../../fixtures/stores.ts'
 import { drawCheckoutSettings } from '../../../sim/clients/checkout-settings.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
@@ -20,7 +29,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('applying an order takes fourteen statements, and a batch writes the counters once', () => {
+test('an order takes sixteen statements at the primary', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -31,13 +40,31 @@ test('applying an order takes fourteen statements, and a batch writes the counte
     for (let number = 2; number <= 11; number += 1) {
       const order = intent({ id: orderId(number), tags: [tag(`x.${number}`)], note: 'Ring twice.' })
       const body = { kind: 'order.place', intent: order }
-      const command = { v: 1, id: `order:${number}` as CommandId, atMs: 0, clusterTimeMs: 0, body } as const
+      const command = { id: `order:${number}` as CommandId, atMs: 0, clusterTimeMs: 0, body } as const
       runCommand(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  // Three are for its event, and one for its balance.
-  expect(statements()).toHaveLength(10 * 14 + 2)
+  // Three are for its event, two for its counters, and one for its balance. The batch reads three counters.
+  expect(statements()).toHaveLength(10 * 16 + 3)
   expect(shop.orders.newestNumber()).toBe('S-000011')
+})
+
+test('storing a batch of orders writes their counters once', () => {
+  const stores = memoryStores()
+  const create = { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1') }
+  const orders = [1, 2, 3].map((number) => ({
+    kind: 'order.place',
+    intent: intent({ id: orderId(number), tags: [tag(`x.${number}`)] }),
+  }))
+  appendCommands(stores, [
+    create,
+    { kind: 'catalog.write', changes: [replace('lamp')], by: 'test' },
+    ...orders,
+  ])
+  const statements = recordStatements([stores])
+  applyLog(stores)
+  expect(stores.shop.orders.newestNumber()).toBe('S-000003')
+  expect(statements().filter((sql) => sql.includes('order_hours'))).toHaveLength(1)
 })
 
 test('stock, shipping, tax and a code add five statements to an order', () => {
@@ -76,7 +103,6 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
   shop.transaction(() => {
     for (let number = 2; number <= 11; number += 1) {
       const command = {
-        v: 1,
         id: `order:${number}` as CommandId,
         atMs: 0,
         clusterTimeMs: 0,
@@ -86,7 +112,8 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
     }
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.
-  expect(statements()).toHaveLength(10 * (14 + 5) + 2 + 4)
+  // Four more fill the caches that the previous batch has reset.
+  expect(statements()).toHaveLength(10 * (16 + 5) + 4 + 4)
   expect(shop.stock.get(variant)?.quantity).toBe(1)
   expect(shop.discounts.get('FLASH')?.uses).toBe(11)
 })
@@ -98,11 +125,10 @@ test('an order makes no voter look for new settings, revocations or erasures', a
   await customer.place('key')
   await customer.cluster.runFor(100)
   const newestQueries = statements().filter((sql) => sql.startsWith('SELECT max('))
-  expect(newestQueries.sort()).toEqual(
-    customer.homes
-      .flatMap(() => ['SELECT max(number) FROM shop_events', 'SELECT max(changed_index) AS max FROM orders'])
-      .sort(),
-  )
+  expect(newestQueries.sort()).toEqual([
+    ...customer.homes.map(() => 'SELECT max(changed_index) AS max FROM orders'),
+    'SELECT max(number) FROM shop_events',
+  ])
 })
 
 test(

@@ -12,6 +12,8 @@ const skus = Array.from({ length: 60 }, (_, index) => `BULK-${index}`)
 const personal = { contact: { name: 'Ada Lovelace' }, note: 'n'.repeat(2_000) }
 /** The whole intent of this cart has more than 10 kB. */
 const sizeBytesMax = 1_600
+/** An entry has the order's row, and also those of its event and its counters. */
+const entrySizeBytesMax = 3_000
 
 async function newCustomerWithLargeCart(): Promise<Customer> {
   const customer = await newCustomer()
@@ -69,7 +71,7 @@ test.each(Object.entries(causes))(
     }
     expect(left.log).toHaveLength(1)
     for (const value of Object.values(left)) {
-      expect(JSON.stringify(value).length).toBeLessThan(sizeBytesMax)
+      expect(JSON.stringify(value).length).toBeLessThan(value === left.log ? entrySizeBytesMax : sizeBytesMax)
       expect(JSON.stringify(value)).not.toContain('Lovelace')
     }
     await customer.add('LAMP')

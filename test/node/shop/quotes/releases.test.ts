@@ -6,11 +6,14 @@ import { taxRate } from '../../../fixtures/checkout.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { changeTaxRule } from '../../../sim/faults/releases.ts'
 
+const contact = { country: 'DE' }
+
 test.for([
   { release: '1.0.1', outcomes: ['placed'] },
   { release: '1.0.0', outcomes: ['total-changed', 'placed'] },
 ])('with other rules in $release, the attempts end with $outcomes', async ({ release, outcomes }) => {
   const cluster = await stockedCluster(3)
+  await cluster.waitForVoters()
   const host = cluster.hosts.find((other) => other !== cluster.primary)!
   host.kill()
   host.release = release
@@ -19,12 +22,13 @@ test.for([
   await cluster.poll('it is back', () => host.api.cluster.view().settled)
   const settings = { country: 'DE', pricesIncludeTax: false, taxRates: [taxRate('DE', '10')] }
   await cluster.run(host.api.quotes.configure({ ...initialCheckoutSettings, ...settings }))
+  expect(cluster.primary === host).toBe(false)
   const user = cluster.guest()
   await cluster.add(user, host)
   for (const outcome of outcomes) {
     const cart = await cluster.run(host.api.carts.view(user))
-    const { hash } = await cluster.run(host.api.quotes.quote(cart, {}))
-    const { order } = await cluster.run(host.api.orders.place(user, { key: outcome, hash }))
+    const { hash } = await cluster.run(host.api.quotes.quote(cart, { destination: contact }))
+    const { order } = await cluster.run(host.api.orders.place(user, { key: outcome, hash, contact }))
     expect(order.reason ?? order.status).toBe(outcome)
   }
 })

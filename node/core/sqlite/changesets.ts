@@ -190,10 +190,9 @@ export class Changesets {
     const connection = this.#connection
     const putSql = this.#getPutSql(table, columns)
     connection.announceRows(table, columns, deleted, put)
-    for (const key of deleted)
-      connection.run(`DELETE FROM "${table}" WHERE ${matchKey(this.#tables[table]!)}`, ...key)
+    connection.runEach(`DELETE FROM "${table}" WHERE ${matchKey(this.#tables[table]!)}`, deleted)
     // Unlike an upsert, REPLACE also works when two rows have swapped a unique value.
-    for (const row of put) connection.run(putSql, ...row)
+    connection.runEach(putSql, put)
     this.#resetCaches(changes)
   }
 

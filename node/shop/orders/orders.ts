@@ -31,7 +31,7 @@ import {
   updateOrderMetadata,
 } from './commands.ts'
 import { isInReview } from './ledger/holds.ts'
-import { findImpliedStatus, isOpenStatus } from './ledger/ledger.ts'
+import { isOpenStatus } from './ledger/ledger.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
 import {
@@ -128,29 +128,33 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    for (const { id, revision } of collectEffects(batch, orderChanged)) {
-      const stored = this.#context.stores.shop.orders.get(id)!
+    const { stores, userEvents } = this.#context
+    for (const change of collectEffects(batch, orderChanged)) {
+      const { id, user, revision, steps } = change
+      for (const status of steps) this.#count(status)
+      this.#checkQuote(change)
+      if (!userEvents.hasListener(user) && this.#outbox.getIntents(id) === null) {
+        this.#markNotified(id, revision)
+        continue
+      }
+      const stored = stores.shop.orders.get(id)!
       // A later entry of the batch may have changed the order again.
       const order =
         stored.history.length === revision
           ? stored
           : { ...getOrderAtRevision(stored, revision), ...pickPersonalData(stored) }
-      this.#count(order)
-      this.#checkQuote(order)
       this.#outbox.applied(order)
       this.#notify(order)
     }
   }
 
-  #checkQuote({ user, reason }: OrderRecord): void {
+  #checkQuote({ user, reason }: Pick<OrderRecord, 'user' | 'reason'>): void {
     if (reason === 'total-changed' || reason === 'not-shippable' || reason === 'discount-invalid')
       this.#quotes.noteRefusal(user)
   }
 
-  #count(order: OrderRecord): void {
+  #count(status: string): void {
     const { metrics } = this.#context
-    const status = order.history.at(-1)?.status
-    if (findImpliedStatus(order) === 'cancelled') metrics.add('orders_cancelled_total')
     if (status === 'placed') metrics.add('orders_placed_total')
     else if (status === 'refused') metrics.add('orders_refused_total')
     else if (status === 'cancelled') metrics.add('orders_cancelled_total')
@@ -160,11 +164,15 @@ export class OrderService {
 
   /** Notifies listeners once per revision of an order. */
   #notify(order: OrderRecord): void {
-    // Skip revisions that were already notified: a retried command returns its original, possibly outdated,
-    // result.
-    if ((this.#notifiedRevisions.get(order.id) ?? 0) >= order.history.length) return
-    this.#notifiedRevisions.set(order.id, order.history.length)
-    this.#context.userEvents.emit(order.user, orderEvent(order))
+    if (this.#markNotified(order.id, order.history.length))
+      this.#context.userEvents.emit(order.user, orderEvent(order))
+  }
+
+  /** Returns whether a revision is new. A retried command returns its original, possibly outdated, result. */
+  #markNotified(id: OrderId, revision: number): boolean {
+    if ((this.#notifiedRevisions.get(id) ?? 0) >= revision) return false
+    this.#notifiedRevisions.set(id, revision)
+    return true
   }
 
   #onPendingIntent(intent: OrderIntent): void {

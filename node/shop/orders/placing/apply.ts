@@ -19,6 +19,7 @@ import { hasRates } from '../../quotes/checkout-settings.ts'
 import type { Quote } from '../../quotes/quote.ts'
 import { canSell, lowQuantityMax, type Shortage } from '../../stock/stock.ts'
 import { putInReview } from '../ledger/holds.ts'
+import { findImpliedStatus } from '../ledger/ledger.ts'
 import { getOrderAtRevision } from '../ledger/state-machine.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -27,12 +28,21 @@ import { planFulfillment } from '../shipments/fulfillment.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
 
+/** What every voter needs to know of a changed order, so that it need not read the row. */
+type OrderChangeReport = Pick<OrderRecord, 'id' | 'user' | 'reason'> & {
+  readonly revision: number
+  /** The status of the last entry of its history, and `cancelled` if that entry implies it. */
+  readonly steps: readonly string[]
+}
+
 /** Reports the order that a command created or changed. */
-export const orderChanged = effect<{ id: OrderId; revision: number }>('order.changed')
+export const orderChanged = effect<OrderChangeReport>('order.changed')
 
 /** Returns the effect of a command that has stored this order. */
-export function reportChange({ id, history }: OrderRecord): Effect {
-  return orderChanged({ id, revision: history.length })
+export function reportChange(order: OrderRecord): Effect {
+  const { id, user, reason, history } = order
+  const steps = [history.at(-1)!.status, ...(findImpliedStatus(order) === 'cancelled' ? ['cancelled'] : [])]
+  return orderChanged({ id, user, reason, revision: history.length, steps })
 }
 
 /** An order without personal data, with the tags of the cart entries that it bought. */

@@ -61,10 +61,12 @@ test('storing a batch of orders writes their counters once', () => {
     { kind: 'catalog.write', changes: [replace('lamp')], by: 'test' },
     ...orders,
   ])
-  const statements = recordStatements([stores])
+  const runEach = vi.spyOn(stores.connections.shop, 'runEach')
   applyLog(stores)
   expect(stores.shop.orders.newestNumber()).toBe('S-000003')
-  expect(statements().filter((sql) => sql.includes('order_hours'))).toHaveLength(1)
+  expect(runEach.mock.calls.flatMap(([sql, rows]) => (sql.includes('order_hours') ? rows : []))).toHaveLength(
+    1,
+  )
 })
 
 test('stock, shipping, tax and a code add five statements to an order', () => {

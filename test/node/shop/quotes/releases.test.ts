@@ -13,7 +13,6 @@ test.for([
   { release: '1.0.0', outcomes: ['total-changed', 'placed'] },
 ])('with other rules in $release, the attempts end with $outcomes', async ({ release, outcomes }) => {
   const cluster = await stockedCluster(3)
-  await cluster.waitForVoters()
   const host = cluster.hosts.find((other) => other !== cluster.primary)!
   host.kill()
   host.release = release

@@ -1,14 +1,17 @@
+import { PricingTable } from '../../../node/shop/quotes/pricing-table.ts'
 import type { OpenedStores } from '../../fixtures/stores.ts'
 import type { Cluster } from '../machines/cluster.ts'
 
 /** Gives a process other rules, under which every tax rate is 25%. */
 export function changeTaxRule({ shop: { pricing } }: OpenedStores): void {
   const readRules = pricing.rules.bind(pricing)
-  pricing.rules = () => {
+  const rules = () => {
     const { settings, postalRates } = readRules()
     const taxRates = settings.taxRates.map((rate) => ({ ...rate, rate: '25' }))
     return { settings: { ...settings, taxRates }, postalRates }
   }
+  // `FaultyDisk` takes a table's methods from its prototype.
+  Object.setPrototypeOf(pricing, { __proto__: PricingTable.prototype, rules })
 }
 
 /** In half of the runs, every start of a node is an upgrade, a rollback or neither (P26). */

@@ -197,7 +197,8 @@ function findContentPage({ shop: { node } }: Lookup, slug: string): string[] {
 export async function* listStandardTargets(request: Lookup, url: URL): Candidates {
   const { search, searchParams: query } = url
   const segments = listSegments(url).map((segment) => segment.toLowerCase())
-  const [base, slug = '', last = ''] = [segments[0], segments[1], segments.at(-1)]
+  const [base, slug = ''] = segments
+  const last = segments.at(-1) ?? ''
   const path = segments.join('/')
   const join = (some: readonly string[]): string => `/${some.map(encodeURIComponent).join('/')}`
   if (segments.length === 0) return yield* [translateHomeQuery(query) ?? []].flat()

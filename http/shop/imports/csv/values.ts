@@ -89,7 +89,8 @@ export class ValueReader {
    * measure.
    */
   measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
-    const [text, unitText = ''] = [row.text(column), row.text(unitColumn)]
+    const text = row.text(column)
+    const unitText = row.text(unitColumn) ?? ''
     if (!text && unitText === '') return text === '' ? null : undefined
     const value = text ? this.#numbers.readDecimal(text) : implied
     if (value === undefined && text === '') return null

@@ -16,6 +16,7 @@ function hasTerminal(): boolean {
   return [0, 1, 2].some((descriptor) => isatty(descriptor))
 }
 
+/** Stops the node on SIGTERM and SIGINT, and reloads its files on SIGHUP. */
 export function handleSignals(parts: ProcessParts, shutdown: Shutdown): void {
   process.on('SIGTERM', () => void shutdown.begin('SIGTERM'))
   process.on('SIGINT', () => void shutdown.begin('SIGINT'))

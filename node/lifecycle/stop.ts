@@ -11,6 +11,7 @@ const exitFailed = 1
  */
 const stopTimeoutMs = 20_000
 
+/** Stops the parts of a node process in order. */
 export class Shutdown {
   readonly #parts: ProcessParts
   readonly #skipStopDelay = Promise.withResolvers<void>()

@@ -29,7 +29,7 @@ function expectToFit(voter: TestStateMachine, body: CommandBody): void {
   const store = vi.spyOn(voter.shop.changesets, 'store')
   expect(voter.run(body).result.ok).toBe(true)
   const header = { index: 1, term: 1, previousChecksum: 0, id: 'c', kind: body.kind, atMs: 0 }
-  expect(encodeEntry(header, store.mock.lastCall![0]).isLarge).toBe(true)
+  expect(encodeEntry(header, store.mock.lastCall!.flat()).isLarge).toBe(true)
 }
 
 test('the erasure of open orders with the most metadata', () => {

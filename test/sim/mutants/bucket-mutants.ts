@@ -57,7 +57,7 @@ export const bucketMutants: readonly Mutant[] = [
     scenario: isolatedWriter,
     violation: new RegExp(
       String.raw`P24: a restore (has entry \d+, which is not committed|.* differs from the committed log)|` +
-        'P24: replaying',
+        'another history',
     ),
     apply: () => mutate(bucketContext, 'findEndIndex', (_find, { log }) => log.lastIndex()),
   },

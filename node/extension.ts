@@ -302,7 +302,10 @@ export type Order = {
   readonly id: string
   readonly number: string | null
   readonly status: string
+  /** Like `lines`, it is what edits, returns and other credits have left. */
   readonly total: number
+  /** What the customer owes. Below 0, a refund is due. */
+  readonly balance: number
   readonly lines: readonly Line[]
 }
 

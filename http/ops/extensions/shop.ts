@@ -4,6 +4,8 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import type { Batch, Line, Order, Product, Shop, WritableShop } from '../../../node/extension.ts'
 import type { Product as StoredProduct } from '../../../node/shop/catalog/product.ts'
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
+import { getLedger } from '../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
@@ -69,8 +71,10 @@ export function toLines(lines: readonly Line[]): Line[] {
 }
 
 /** Returns an order as an extension sees it, without personal data. */
-export function toOrder({ id, number, status, total, lines }: OrderRecord): Order {
-  return { id, number, status, total, lines: toLines(lines) }
+export function toOrder(order: OrderRecord): Order {
+  const { id, number, status } = order
+  const { total, lines } = getCurrent(order)
+  return { id, number, status, total, balance: getLedger(order).balance, lines: toLines(lines) }
 }
 
 /** Returns the shop for the extension `name`. `locale` is by default that of the storefront. */

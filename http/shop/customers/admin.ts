@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { examinedOrdersMax, type Customer } from '../../../node/shop/customers/customer.ts'
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -110,7 +111,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
   const rows = page.items.map((order) => [
     html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
     statusBadge(shop, order),
-    formatMoney(shop, order.total),
+    formatMoney(shop, getCurrent(order).total),
   ])
   const create = html`<a role="button" href="/admin/orders/new?from=${id}">${t('Create order')}</a>`
   const erase = buttonForm(

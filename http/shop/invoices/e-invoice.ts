@@ -80,7 +80,7 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   if (rest === 0 && (items.length > 0 || tax === 0)) return items
   const labels = [
     ...(fee === undefined ? [] : [i18n.t('sheet.fee')]),
-    ...(fee !== undefined && adjustment === 0 ? [] : [formatAdjustmentLabel(i18n, rest)]),
+    ...(fee !== undefined && adjustment === 0 ? [] : [formatAdjustmentLabel(i18n, source, rest)]),
   ]
   // A price can't be negative (BR-27), but a quantity can.
   return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]

@@ -125,7 +125,7 @@ export const invoiceResponse = responseObject('Invoice', {
     .nullable(),
   fee: moneyResponse.optional().describe('The restocking fee that a credit note deducts'),
   adjustment: moneyResponse.describe(
-    'What a credit note gives beyond its lines and shipping. May be negative',
+    'What the total has beyond the lines and shipping, such as a credit that names nothing. May be negative',
   ),
   taxes: totalsFields.taxes,
   tax: moneyResponse,

@@ -122,8 +122,14 @@ function listTaxes({ taxes }: Source) {
   return listNamedTaxes(taxes).filter(({ net, tax }) => net !== 0 || tax !== 0)
 }
 
-/** Returns the label of what a credit note gives beyond its lines and shipping, or deducts from them. */
-export function formatAdjustmentLabel(i18n: I18n, amount: number): string {
+/** Returns the label of what a document has beyond its lines and shipping, or deducts from them. */
+export function formatAdjustmentLabel(
+  i18n: I18n,
+  { kind, isReversal, adjustment }: Invoice,
+  amount: number,
+): string {
+  if (kind === 'invoice' ? adjustment !== 0 : isReversal && adjustment > 0)
+    return i18n.t(amount > 0 ? 'sheet.fee' : 'sheet.reduction')
   return i18n.t(amount > 0 ? 'sheet.reduction' : 'sheet.credited')
 }
 
@@ -155,7 +161,7 @@ function listSums(source: Source): SheetRow[] {
     discount !== 0 && row(formatDiscountLabel(i18n, source), -discount),
     toShippingRow(source),
     fee !== undefined && row(i18n.t('sheet.fee'), -fee),
-    adjustment !== 0 && row(formatAdjustmentLabel(i18n, adjustment), adjustment),
+    adjustment !== 0 && row(formatAdjustmentLabel(i18n, source, adjustment), adjustment),
     ...added.map(({ name, rate, tax }) => row(`${name || i18n.t('sheet.tax')} ${i18n.percent(rate)}`, tax)),
   ])
   return compact([
@@ -190,10 +196,13 @@ export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Inv
 }
 
 /** States payment and delivery as they were at the time of issue. */
-function formatTerms({ i18n, money, kind, paidAt, amountDue, shippedAt, requiresShipping }: Source): string {
+function formatTerms(source: Source): string {
+  const { i18n, money, kind, total, paidAt, amountPaid = 0, amountDue, shippedAt, requiresShipping } = source
   if (kind !== 'invoice') return ''
   return compact([
     paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
+    amountPaid > 0 && i18n.t('sheet.amountPaid', { amount: money(amountPaid) }),
+    amountPaid > total && i18n.t('sheet.overpaid', { amount: money(amountPaid - total) }),
     amountDue !== 0 && i18n.t('sheet.due', { amount: money(amountDue) }),
     shippedAt === null && requiresShipping !== false && i18n.t('sheet.unshipped'),
   ]).join(' ')

@@ -1,10 +1,6 @@
 import type { z } from '@hono/zod-openapi'
-import {
-  countReturned,
-  getCashLedger,
-  getQuote,
-  listCredits,
-} from '../../../node/shop/orders/ledger/ledger.ts'
+import { getCurrent, getOrdered, type CurrentItems } from '../../../node/shop/orders/ledger/current.ts'
+import { countReturned, getCashLedger, getRemainder } from '../../../node/shop/orders/ledger/ledger.ts'
 import { isVoided } from '../../../node/shop/orders/ledger/references.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
@@ -15,7 +11,7 @@ import {
   listTrackingNumbers,
 } from '../../../node/shop/orders/shipments/shipments.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
-import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
+import { allocateTaxes, getAdjustment, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppRequest } from '../../core/context.ts'
@@ -31,7 +27,8 @@ import { serializeOrder } from './serializers.ts'
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
 type Row = {
   readonly order: OrderRecord
-  readonly line: OrderRecord['lines'][number] | undefined
+  readonly total: number
+  readonly line: CurrentItems['lines'][number] | undefined
   readonly index: number
   /** Null for an order that was never placed. */
   readonly accounts: Accounts | null
@@ -40,17 +37,20 @@ type Row = {
 }
 type Accounts = ReturnType<typeof computeAccounts>
 
-function computeAccounts(order: OrderRecord) {
-  const quote = getQuote(order)
-  const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
-  const taxes = allocateTaxes(quote)
+/** `credited` and `returned` count from the last edit, because the rows have deducted what went before. */
+function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentItems) {
+  const ledger = getCashLedger(order)
+  const returned = countReturned(order)
+  const shipped = countShipped(order)
   return {
-    ...getCashLedger(order),
+    ...ledger,
     quote,
-    taxes,
-    creditedTax,
-    returned: countReturned(order),
-    shipped: countShipped(order),
+    taxes: allocateTaxes(quote),
+    credited: ledger.credited - order.total + total,
+    creditedTax: sumTax(quote.taxes) - sumTax(getRemainder(order).taxes),
+    currentTotal: getCurrent(order).total,
+    returned: lines.map(({ line, quantity }) => returned[line]! - order.lines[line]!.quantity + quantity),
+    shipped: lines.map(({ line }) => shipped[line]),
   }
 }
 
@@ -92,7 +92,7 @@ const columns: Columns<Row> = {
   'Placed at': ({ order, time }) => time(order.placedAt),
   'Changed at': ({ order, time }) => time(order.history.at(-1)?.at),
   Currency: ({ order }) => order.currency,
-  Total: ({ order, price }) => price(order.total),
+  Total: ({ total, price }) => price(total),
   'Line SKU': ({ line }) => line?.sku,
   'Line title': ({ line }) => line?.title,
   'Line quantity': ({ line }) => line && { value: String(line.quantity) },
@@ -146,21 +146,24 @@ const columns: Columns<Row> = {
   'Billing country': ({ order }) => order.contact?.billingAddress?.country,
   'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
-  'Line metadata': ({ order, index }) => JSON.stringify(order.lineMetadata?.[index] ?? undefined),
+  'Line metadata': ({ line }) => JSON.stringify(line?.metadata),
   // Only in the first row, so that a file does not grow with the product of lines and metadata.
   Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
   'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
   'Exchange for': ({ order }) => order.exchangeFor?.number,
   'Exchange offset': amountColumn(({ offset }) => offset),
+  Adjustment: amountColumn(({ quote }) => getAdjustment(quote)),
+  'Current total': amountColumn(({ currentTotal }) => currentTotal),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {
   const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
-  const lines = order.lines.length === 0 ? [undefined] : order.lines
+  const items = getOrdered(order)
+  const lines = items.lines.length === 0 ? [undefined] : items.lines
   const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
-  const accounts = order.number === null ? null : computeAccounts(order)
-  return lines.map((line, index) => ({ order, line, index, accounts, price, time }))
+  const accounts = order.number === null ? null : computeAccounts(order, items)
+  return lines.map((line, index) => ({ order, total: items.total, line, index, accounts, price, time }))
 }
 
 /**

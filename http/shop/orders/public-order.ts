@@ -63,6 +63,7 @@ const entryFields = [
   'wasPending',
   'isChargeback',
   'keepsLines',
+  'paymentMethod',
   'exchange',
 ] as const
 /** The holds that the shopper's page explains. */

@@ -215,6 +215,20 @@ export const itemsFields = {
   ),
   total: moneyResponse,
 }
+/** The response schema of an order's totals as they are now. */
+export const currentTotalsResponse = z.object({
+  ...totalsFields,
+  adjustment: moneyResponse.describe('Restocking fees, less the credits that name nothing'),
+})
+const currentResponse = currentTotalsResponse.extend({
+  lines: z.array(
+    itemsFields.lines.element.extend({
+      line: z.int().describe('An index into the order’s `lines`'),
+      lineTotal: moneyResponse.describe('Before the discount'),
+      discount: moneyResponse.describe('Its share of the code, and its price reductions'),
+    }),
+  ),
+})
 const orderReferenceField = z.object({ order: z.string(), number: z.string() }).optional()
 
 const overshippedField = unitsResponse
@@ -285,6 +299,10 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('No line goes into a parcel. The order becomes `shipped` by itself once nothing is due'),
   ...totalsFields,
+  current: currentResponse.describe(
+    'What edits, returns and other credits have left. Show this: `lines` and `total` are all that was ' +
+      'ever charged. A canceled order has the items that were canceled',
+  ),
   paid: moneyResponse.describe('Without voided payments, and with the offset of an exchange; see `history`'),
   refunded: moneyResponse.describe('With chargebacks, and with the offsets of its exchanges'),
   refunding: moneyResponse
@@ -388,6 +406,8 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
         ),
+      voidsReturn: z.literal(true).optional().describe('The customer of a canceled exchange keeps the items'),
+      paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('For `changed`: the new method'),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
       isReturn: z
         .literal(true)

@@ -1,3 +1,4 @@
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import { hasHold } from '../../../node/shop/orders/ledger/holds.ts'
 import {
   countReturned,
@@ -19,7 +20,8 @@ import {
   listAllShipments,
   listShipments,
 } from '../../../node/shop/orders/shipments/shipments.ts'
-import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
+import type { Quote } from '../../../node/shop/quotes/quote.ts'
+import { allocateTaxes, getAdjustment } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -63,6 +65,36 @@ export function serializeItems({ lines, total }: OrderItems, currency: Currency)
   }
 }
 
+/** Serializes the quote of `getCurrent`. */
+export function serializeCurrentTotals(quote: Quote, currency: Currency) {
+  return { ...serializeTotals(quote, currency), adjustment: serializeMoney(getAdjustment(quote), currency) }
+}
+
+function serializeCurrent(order: OrderRecord, currency: Currency): object {
+  const { lines, quote } = getCurrent(order)
+  return {
+    lines: lines.map(({ line, variant, sku, title, quantity, unitPrice }, index) => ({
+      line,
+      variant,
+      sku,
+      title,
+      quantity,
+      unitPrice: serializeMoney(unitPrice, currency),
+      lineTotal: serializeMoney(unitPrice * quantity, currency),
+      discount: serializeMoney(quote.lines[index]!.discount, currency),
+    })),
+    ...serializeCurrentTotals(withDelivery(order, quote), currency),
+  }
+}
+
+/** A backorder voids the delivery time. */
+function withDelivery(order: OrderRecord, quote: Quote): Quote {
+  const method = quote.shippingMethod
+  return method && isBackordered(order)
+    ? { ...quote, shippingMethod: { ...method, deliveryDays: null } }
+    : quote
+}
+
 function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
   return history.map(({ amount, credit, wasPending: _wasPending, previous, ...entry }) => ({
     ...entry,
@@ -100,8 +132,6 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
   }))
-  const method = quote.shippingMethod
-  const shippingMethod = method && isBackordered(order) ? { ...method, deliveryDays: null } : method
   const shipments = listAllShipments(order).map(withUrl)
   const shipment = listShipments(order)
     .flatMap(({ number }) => order.tracking?.[number] ?? [])
@@ -114,7 +144,8 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
     // A pending or refused order has no quote, and its total is the one that the shopper saw.
-    ...serializeTotals({ ...quote, shippingMethod, total: order.total }, currency),
+    ...serializeTotals({ ...withDelivery(order, quote), total: order.total }, currency),
+    current: serializeCurrent(order, currency),
     paid: serializeMoney(paid, currency),
     refunded: serializeMoney(refunded, currency),
     refunding: refunding === 0 ? undefined : serializeMoney(refunding, currency),

@@ -36,6 +36,7 @@ const visibleOrderSchema = orderResponse.pick({
   shipping: true,
   tax: true,
   total: true,
+  current: true,
 })
 const paymentResponseSchema = visibleOrderSchema
   .extend({

@@ -56,7 +56,10 @@ export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, curren
 }
 
 /** Returns why a valid code is not the quote's discount, or an empty text if it is. */
-export function unusedCodeText(i18n: I18n, code: string, { quote }: CartQuote): string {
-  const other = quote.discountCode?.code ?? code
-  return other === code ? '' : i18n.t('discount.better', { code, other })
+export function unusedCodeText(i18n: I18n, code: string, { quote, discountRefusal }: CartQuote): string {
+  const other = quote.discountCode?.code
+  if (other === code || discountRefusal !== null) return ''
+  return other === undefined
+    ? i18n.t('discount.costlier', { code })
+    : i18n.t('discount.better', { code, other })
 }

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
-import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
+import { getAdjustment, listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
 import { type Fact, factList } from '../../core/ui/components.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -18,7 +18,8 @@ export function listTotals(
   quote: Quote,
   currency: string,
 ): { before: Amount[]; included: Amount[] } {
-  const { pricesIncludeTax, discountCode, shippingMethod } = quote
+  const { pricesIncludeTax, shippingMethod } = quote
+  const code = quote.discountCode ?? quote.inheritedCode
   const money = (amount: number): string => i18n.money(amount, currency)
   const taxes = listNamedTaxes(quote.taxes)
     .filter(({ rate }) => rate !== '0')
@@ -31,19 +32,23 @@ export function listTotals(
       return { label, value: money(tax) }
     })
   const added: Amount[] = []
-  if (discountCode !== null) {
+  const reduction = code ? sum(quote.lines.map((line) => line.reduction ?? 0)) : quote.discount
+  const given = quote.discount - reduction
+  if (code && (given > 0 || (code.value.type === 'free-shipping' && quote.lines.length > 0))) {
     const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
-    const value = quote.discount === 0 ? i18n.t(withoutAmount) : `−${money(quote.discount)}`
-    added.push({ label: i18n.t('totals.discount', { code: discountCode.code }), value })
-  } else if (quote.discount !== 0)
-    added.push({ label: i18n.t('sheet.reduction'), value: `−${money(quote.discount)}` })
+    const value = given === 0 ? i18n.t(withoutAmount) : `−${money(given)}`
+    added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
+  }
+  if (reduction > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(reduction)}` })
   if (shippingMethod !== null) {
-    // An edit may have charged another method besides the one that it credited.
     const { name } = shippingMethod
     const price = sum(quote.shipping.map(({ amount }) => amount))
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }
+  const adjustment = getAdjustment(quote)
+  if (adjustment < 0) added.push({ label: i18n.t('pay.credited'), value: `−${money(-adjustment)}` })
+  if (adjustment > 0) added.push({ label: i18n.t('sheet.fee'), value: money(adjustment) })
   if (!pricesIncludeTax) added.push(...taxes)
   const subtotal = { label: i18n.t('totals.subtotal'), value: money(quote.subtotal) }
   return { before: added.length === 0 ? [] : [subtotal, ...added], included: pricesIncludeTax ? taxes : [] }

@@ -6,7 +6,7 @@
 import { html } from 'hono/html'
 import type { CartItemView } from '../../../node/shop/carts/cart.ts'
 import { fullTitle } from '../../../node/shop/catalog/product.ts'
-import { getQuote } from '../../../node/shop/orders/ledger/ledger.ts'
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { parsePercent, scale, sum, wholePercent } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
@@ -81,13 +81,13 @@ export const additionMark = additionNotices.fill({
 /** Returns what the snippets of the confirmation get: `souk.order`, and the event `purchase`. */
 export function describePurchase(shop: SharedContext, order: OrderRecord): SnippetData {
   const { number, currency } = order
-  const quote = getQuote(order)
-  const total = toDecimal(shop, order.total)
+  const { lines, quote } = getCurrent(order)
+  const total = toDecimal(shop, quote.total)
   const tax = toDecimal(shop, sum(quote.taxes.map((line) => line.tax)))
   const shipping = sum(quote.shipping.map(({ amount }) => amount))
   const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
   const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))
-  const items = order.lines.map((line, at) => {
+  const items = lines.map((line, at) => {
     const { discount, rate } = quote.lines[at]!
     const netDiscount = included === null ? discount : withoutTax(discount, rate)
     const reduction = discount > 0 && { discount: toUnitAmount(shop, netDiscount, line.quantity) }

@@ -1,5 +1,11 @@
+import { getAmountDue } from '../../../node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
+import { needsDelivery } from '../../../node/shop/orders/shipments/fulfillment.ts'
 import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
 
 /**
@@ -11,4 +17,26 @@ export function withPaymentMethod<Given extends Draft>({ node }: AppContext, dra
   if (paymentMethod !== undefined && !node.payments.listMethods().includes(paymentMethod))
     throw invalidField('paymentMethod', 'must be one of GET /api/payment-methods')
   return { ...draft, paymentMethod }
+}
+
+/** Returns the methods that the shop offers for what is due for an order, at its address. */
+export function listOfferedMethods({ node }: AppContext, order: OrderRecord): PaymentMethod[] {
+  const country = needsDelivery(order) ? order.contact?.country : undefined
+  return node.payments.listMethods(omitUndefined({ total: getAmountDue(order) || undefined, country }))
+}
+
+/**
+ * Changes how an unpaid order will be paid.
+ * @throws `conflict`, also for a method that the shop does not offer; `not-found`, `precondition-failed`
+ */
+export async function changePaymentMethod(
+  shop: AppContext,
+  base: NonNullable<Draft['edit']>,
+  method: PaymentMethod,
+  by: string,
+): Promise<void> {
+  const { order } = await shop.node.orders.get(base.order)
+  if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
+    throw new SoukError('conflict', 'the shop does not offer this payment method for the order')
+  await shop.node.staffOrders.setPaymentMethod(base, method, by)
 }

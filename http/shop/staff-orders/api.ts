@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
 import { toErrorData } from '../../../node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
@@ -27,10 +28,18 @@ import { toSelector } from '../carts/actions.ts'
 import { newMetadataField } from '../carts/metadata.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { readContact } from '../orders/order-contact.ts'
-import { itemsFields, orderBody, orderChangeSpec, orderResponse, pathOrder } from '../orders/schemas.ts'
+import {
+  currentTotalsResponse,
+  itemsFields,
+  orderBody,
+  orderChangeSpec,
+  orderResponse,
+  pathOrder,
+} from '../orders/schemas.ts'
 import {
   orderHeaders,
   parseRevision,
+  serializeCurrentTotals,
   serializeItems,
   serializeOrder,
   withHowToPay,
@@ -38,20 +47,18 @@ import {
 import { choiceFields, shippingOptionResponse, totalsFields } from '../quotes/schemas.ts'
 import { serializeShippingOption, serializeTotals } from '../quotes/serializers.ts'
 import { findBySku } from '../stock/api.ts'
-import { withPaymentMethod } from './actions.ts'
+import { changePaymentMethod, withPaymentMethod } from './actions.ts'
 
 const lineFields = {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`'),
   quantity: z.int().min(1).max(lineQuantityMax),
-  metadata: newMetadataField.describe(
-    'Default: that of the edited line, or of a returned one with the variant',
-  ),
+  metadata: newMetadataField.describe('Default: that of the line that it continues'),
   unitPrice: moneyBody
     .optional()
     .describe(
-      'It includes tax only if prices do. Default: the price in the edited order, ' +
-        'or what is left of that of another size or color which it replaces, or else the catalog’s',
+      'It includes tax only if prices do. Default: that of the line that it continues, ' +
+        'or the catalog’s if the variant has another price there',
     ),
 }
 const draftFields = {
@@ -69,9 +76,12 @@ const draftFields = {
   discountCode: choiceFields.discountCode,
   total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
     .optional()
-    .describe('Precondition: the total that a dry run has shown'),
+    .describe('Precondition: the `total` or `current.total` that a dry run has shown'),
 }
 const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, from 0')
+const continuingLines = z
+  .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
+  .max(orderLinesMax)
 
 const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
@@ -80,13 +90,10 @@ const createBody = requestObject('NewStaffOrder', {
 })
 const editBody = requestObject('OrderEdit', {
   ...draftFields,
-  lines: z
-    .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
-    .max(orderLinesMax)
-    .describe(
-      'All items of the order from now on, with those that have shipped. ' +
-        'Each continues `line`, by default the first with its variant',
-    ),
+  lines: continuingLines.describe(
+    'All items of the order from now on, with those that have shipped. ' +
+      'Each continues `line`, also with another variant. Default: one with its variant or product',
+  ),
   discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
   ignorePacking: z
     .boolean()
@@ -100,12 +107,14 @@ const exchangeBody = requestObject('NewExchange', {
     .describe('The units that come back'),
   restock: z.boolean().optional().describe('Whether they go back into stock. Default: false'),
   ...draftFields,
+  lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,
 })
 
 const previewResponse = responseObject('OrderPreview', {
   ...itemsFields,
   ...totalsFields,
+  current: currentTotalsResponse.describe('What `lines` cost, without all that the order no longer has'),
   shippingOptions: z.array(shippingOptionResponse),
   credited: moneyResponse.describe('The value of the returned items, or all credits of the edited order'),
   balance: moneyResponse.describe('What the customer then owes in all. Below 0, a refund is due'),
@@ -142,7 +151,7 @@ function readBase({ shop, context }: AdminRequest) {
  * @throws `conflict` if it would be refused
  */
 async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
-  const { lines, quote, shippingOptions, credited, balance, rejection } =
+  const { lines, quote, current, shippingOptions, credited, balance, rejection } =
     await node.staffOrders.preview(draft)
   if (rejection !== null)
     throw new SoukError(
@@ -155,6 +164,7 @@ async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> 
     {
       ...serializeItems({ lines, total: quote.total }, currency),
       ...serializeTotals(quote, currency),
+      current: serializeCurrentTotals(current, currency),
       shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
       credited: serializeMoney(credited, currency),
       balance: serializeMoney(balance, currency),
@@ -229,6 +239,18 @@ export const staffOrderRoutes = [
       const { returns, restock, lines, ...body } = request.body
       const exchange = { ...readBase(request), lines: returns, restock }
       return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
+    },
+  }),
+  administrator('orders:write').put('/api/admin/orders/{id}/payment-method', {
+    summary: 'Change how an unpaid order will be paid, and e-mail that to the customer',
+    headers: orderChangeSpec.headers,
+    problems: orderChangeSpec.problems,
+    body: requestObject('PaymentMethodChange', { paymentMethod: z.enum(paymentMethodSchema.options) }),
+    responses: { 200: orderResponse },
+    handler: async (request) => {
+      const base = readBase(request)
+      await changePaymentMethod(request.shop, base, request.body.paymentMethod, request.staff.name)
+      return await respond(request.shop, base.order, 200)
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { noteLengthMax, pickAddress, type Contact } from '../../../crdt/order-details.ts'
 import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
 import { discountCodeLengthMax, normalizeCode } from '../../../node/shop/discounts/discount.ts'
-import { getRemainder } from '../../../node/shop/orders/ledger/ledger.ts'
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/shipping.ts'
@@ -12,7 +12,9 @@ import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/dra
 import { countExchangeable } from '../../../node/shop/staff-orders/problems.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '../../../node/util/ids.ts'
+import { mergeMetadata, metadataPatchSchema, type Metadata } from '../../../node/util/metadata.ts'
 import type { AppContext } from '../../core/context.ts'
+import { check } from '../../core/routes/input.ts'
 import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
 import { formatInputs, Invalid, type Input } from '../../core/ui/forms/input.ts'
 import { createInputs } from '../../core/ui/forms/inputs.ts'
@@ -91,14 +93,11 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
     const [only, other] = countExchangeable(order).flatMap((units, line) => (units > 0 ? line : []))
     return { ...base, restock: 'true', ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }) }
   }
-  const { quantities } = getRemainder(order)
-  const rows = order.lines.map(({ variant, unitPrice }, line) => ({
+  const kept = getCurrent(order).lines.map(({ variant, quantity, line }) => ({
     [`variant-${line}`]: variant,
     [`line-${line}`]: String(line),
-    [`quantity-${line}`]: String(quantities[line]),
-    [`price-${line}`]: formatPriceField(shop, unitPrice),
+    [`quantity-${line}`]: String(quantity),
   }))
-  const kept = rows.filter((_, line) => quantities[line]! > 0)
   return Object.assign(
     { ...base, discountCode: order.quote?.discountCode?.code ?? '' },
     ...kept,
@@ -120,7 +119,9 @@ function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormVa
 /** Returns the values after the button `add` or `remove`. Any other submission keeps them. */
 export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
   if (remove !== undefined)
-    return Object.fromEntries(Object.entries(typed).filter(([name]) => name !== `variant-${remove}`))
+    return Object.fromEntries(
+      Object.entries(typed).filter(([name]) => !name.endsWith(`-${remove}`) || name.startsWith('returned-')),
+    )
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
@@ -130,6 +131,30 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   const row = Math.max(-1, ...rows) + 1
   const prefilled = task.kind === 'exchange' ? prefillExchange(shop, task.order, typed, variant) : {}
   return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
+}
+
+/** Returns the fields for the metadata of an order's line in a row. `stored` is the value that the line has. */
+export function listTextFields(order: OrderRecord | null, line: number, row: number) {
+  const entries = Object.entries(order?.lineMetadata?.[line] ?? {})
+  return entries.map(([key, stored], index) => ({ name: `text${line}_${index}-${row}`, key, stored }))
+}
+
+/** Returns the metadata of a row if staff have changed it. An empty field removes its key. */
+function readMetadata(
+  order: OrderRecord | null,
+  typed: FormValues,
+  row: number,
+): Metadata | null | undefined {
+  // Browsers send every line break as CRLF.
+  const unify = (text: string): string => text.replaceAll(/\r\n?/g, '\n').trim()
+  const line = Number(typed[`texts-${row}`])
+  const changed = listTextFields(order, line, row).flatMap(({ name, key, stored }) => {
+    const value = unify(typed[name] ?? stored)
+    return value === unify(stored) ? [] : [[key, value]]
+  })
+  if (changed.length === 0) return undefined
+  const patch = check(metadataPatchSchema, Object.fromEntries(changed), 'form')
+  return mergeMetadata(order!.lineMetadata![line]!, patch) ?? null
 }
 
 function readCustomer(shop: AppContext, typed: FormValues, email: string | undefined) {
@@ -164,6 +189,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       variant: parseVariantId(typed[`variant-${row}`]),
       quantity: read(inputs.quantity, `quantity-${row}`) ?? 1,
       unitPrice: read(inputs.price(), `price-${row}`),
+      metadata: readMetadata(order, typed, row),
       line: order?.lines[Number(typed[`line-${row}`])] && Number(typed[`line-${row}`]),
     })),
     shippingMethod: read(inputs.shippingMethod, 'shippingMethod'),

@@ -2,24 +2,28 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { listExchanges } from '../../../node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import {
-  findRequestProblem,
   findEditProblem,
   findExchangeProblem,
+  findMethodProblem,
+  findRequestProblem,
 } from '../../../node/shop/staff-orders/problems.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { hidden, notice } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
-import { field } from '../../core/ui/forms/fields.ts'
+import { field, type Choice } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { actionMenu, orderHref } from '../orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '../orders/order-links.ts'
 import { listWaysToPay } from '../orders/payment/provider.ts'
+import { formatRevision } from '../orders/serializers.ts'
 import type { AdminOrder } from '../orders/slots.ts'
+import { listOfferedMethods } from './actions.ts'
 
 function link(href: string, label: string): Html {
   return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
@@ -54,6 +58,22 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   ])
 }
 
+/** Renders the form that changes how an unpaid order will be paid, if there is another way. */
+function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
+  const choices = listOfferedMethods(shop, order)
+    .filter((method) => method !== order.paymentMethod && findMethodProblem(order, method) === null)
+    .map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
+  if (choices.length === 0) return ''
+  const hint = t('The customer is told how to pay. If the parcel has a label, check the amount to collect.')
+  const content = [
+    hidden({ revision: formatRevision(shop, order) }),
+    field({ typed: {}, optional: '' }, { name: 'paymentMethod', label: t('Payment method'), choices, hint }),
+  ]
+  return actionMenu(t('Change payment method'), [
+    buttonForm(`${orderHref(order.id)}/payment-method`, t('Save changes'), 'secondary', content),
+  ])
+}
+
 /**
  * Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are
  * possible.
@@ -64,20 +84,19 @@ export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Ht
     findEditProblem(order) === null ? link(`${href}/edit`, t('Edit items')) : '',
     findExchangeProblem(order) === null ? link(`${href}/exchange`, t('Exchange items')) : '',
     requestMenu(visit, order),
+    methodMenu(visit, order),
   ]
 }
 
 /** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
-export function staffOrderNotices(
-  { context }: AdminVisit,
-  { order: { exchangeFor, history } }: AdminOrder,
-): (Html | '')[] {
+export function staffOrderNotices({ context }: AdminVisit, { order: shown }: AdminOrder): (Html | '')[] {
+  const { exchangeFor } = shown
   const say = (text: Html): Html => html`<p class="notice">${text}</p>`
   const toValues = ({ order, number }: NonNullable<typeof exchangeFor>) => ({
     number,
     a: linkTo(orderHref(order)),
   })
-  const exchanges = history.flatMap(({ exchange, credit }) => (exchange && credit ? toValues(exchange) : []))
+  const exchanges = listExchanges(shown).flatMap((exchange) => (exchange.isVoided ? [] : toValues(exchange)))
   return [
     context.req.query('done') === 'payment-requested' ? notice(t('The email is on its way.')) : '',
     exchangeFor

@@ -1,6 +1,8 @@
 /** The admin pages that create, edit and exchange orders, and that ask for a payment. */
 
 import type { Customer } from '../../../node/shop/customers/customer.ts'
+import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
+import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import type { Draft, Preview } from '../../../node/shop/staff-orders/draft.ts'
 import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/problems.ts'
 import type { StockItem } from '../../../node/shop/stock/stock.ts'
@@ -18,10 +20,11 @@ import { hasErrors, type Errors, type FormValues } from '../../core/ui/forms/fie
 import { correctFields } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
-import { orderHref, staleMessage } from '../orders/admin/components.ts'
+import { orderHref, readRevision, staleMessage } from '../orders/admin/components.ts'
+import { orderButtonPage } from '../orders/admin/page.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { listStock } from '../stock/actions.ts'
-import { withPaymentMethod } from './actions.ts'
+import { changePaymentMethod, withPaymentMethod } from './actions.ts'
 import { applyButton, createValues, readDraftForm, type ReadForm, type Task, withCustomer } from './form.ts'
 import { draftView } from './view.ts'
 
@@ -43,8 +46,10 @@ async function findVariants(
 ): Promise<StockItem[]> {
   const q = (typed['q'] ?? '').trim().slice(0, queryTextLengthMax)
   if (q === '') {
-    const line = order?.lines.find((_, index) => Number(typed[`returned-${index}`]) > 0) ?? order?.lines[0]
-    const handle = kind === 'exchange' ? shop.node.catalog.variant(line!.variant)?.handle : undefined
+    const line =
+      order?.lines.find((_, index) => Number(typed[`returned-${index}`]) > 0) ??
+      (order && getCurrent(order).lines[0])
+    const handle = kind === 'exchange' && line ? shop.node.catalog.variant(line.variant)?.handle : undefined
     return handle === undefined ? [] : (await listStock(shop, { handle, limit: resultsMax })).items
   }
   const named = await listStock(shop, { sku: q as Sku, limit: resultsMax })
@@ -195,6 +200,11 @@ export const staffOrderPages = [
       async (visit) => await submit(visit, await loadTask(visit, kind)),
     ),
   ]),
+  orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
+    const typed = await readForm(context)
+    const method = check(paymentMethodSchema, typed['paymentMethod'], 'form')
+    await changePaymentMethod(shop, { order, revision: readRevision(shop, typed) }, method, staff.name)
+  }),
   adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
     const id = pathOrder(context)
     const { key } = await readForm(context)

@@ -9,6 +9,7 @@ import type { Preview } from '../../../node/shop/staff-orders/draft.ts'
 import { countExchangeable } from '../../../node/shop/staff-orders/problems.ts'
 import { canSell, type StockItem } from '../../../node/shop/stock/stock.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
+import { metadataValueLengthMax } from '../../../node/util/metadata.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { breadcrumb } from '../../core/ui/admin-components.ts'
@@ -32,7 +33,7 @@ import { formatOrderNumber, orderHref, restockCheckbox } from '../orders/admin/c
 import { packingNotice } from '../orders/admin/holds.ts'
 import { lineMetadataHtml } from '../orders/metadata.ts'
 import { totalsHtml } from '../quotes/totals.ts'
-import { createDraftInputs, formatPriceField, type Task } from './form.ts'
+import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
 
 /** What the form shows. */
 export type DraftPage = {
@@ -93,21 +94,50 @@ function packingHtml({ shop, form }: DraftPage, order: OrderRecord): Html | '' {
   </section>`
 }
 
-function linesHtml({ shop, task: { order }, form, rows, preview }: DraftPage): Html {
+/** The most variants that a line offers. The search finds those of a larger product. */
+const variantChoicesMax = 100
+
+/** Renders the choice of another size or color for a row, which keeps its line and its texts. */
+function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: number): Content {
+  const { catalog } = shop.node
+  const name = `variant-${row}`
+  const handle = task.kind === 'edit' ? catalog.variant(variant)?.handle : undefined
+  const variants = (handle && catalog.product(handle)?.variants) || []
+  if (variants.length < 2 || variants.length > variantChoicesMax) return hidden({ [name]: variant })
+  const choices = variants.map(({ id, title }): Choice => [id, title])
+  return html`<div ${refreshes('lines', 'change')}>
+    ${field(form, { name, label: t('Variant'), choices })}
+  </div>`
+}
+
+/** Renders the fields for what the shopper wrote on the line that a row continues, such as an engraving. */
+function textFields({ task, form }: DraftPage, origin: number, row: number): Html | '' {
+  const fields = listTextFields(task.order, origin, row).map(({ name, key, stored }) => {
+    const spec = { name, label: key, lengthMax: metadataValueLengthMax, isOptional: true, marker: '' }
+    const typed = { [name]: form.typed[name] ?? stored }
+    return field({ ...form, typed }, /[\r\n]/.test(stored) ? { ...spec, rows: 2 } : spec)
+  })
+  return fields.length === 0
+    ? ''
+    : html`<div class="texts">${hidden({ [`texts-${row}`]: String(origin) })}${fields}</div>`
+}
+
+function linesHtml(page: DraftPage): Html {
+  const { shop, form, rows, preview } = page
   const inputs = createDraftInputs(shop)
-  const items = preview.lines.map(({ variant, title, sku, unitPrice }, index) => {
-    const row = rows[index]!
+  const items = rows.map((row, index) => {
+    const { variant, title, sku, unitPrice } = preview.lines[index]!
     const price = inputs.price(formatPriceField(shop, unitPrice))
-    const metadata = order && lineMetadataHtml(order, Number(form.typed[`line-${row}`]), 'staff')
-    return html`${photo(shop, variant)}<span>${title}<small>${sku}</small>${metadata}</span>
-      ${hidden({ [`variant-${row}`]: variant, [`line-${row}`]: form.typed[`line-${row}`] })}
+    return html`${photo(shop, variant)}<span>${title}<small>${sku}</small></span>
+      ${hidden({ [`line-${row}`]: form.typed[`line-${row}`] })} ${variantField(page, variant, row)}
       ${inputs.quantity.definition.render(form, `quantity-${row}`)}
       ${price.definition.render(form, `price-${row}`)}
       <button class="link" name="remove" value="${row}" aria-label="${t('Remove {title}', { title })}">
         ${t('Remove')}
-      </button>`
+      </button>
+      ${textFields(page, preview.origins[index]!, row)}`
   })
-  return items.length === 0 ? html`` : itemList(items, 'draft-lines')
+  return html`<div id="lines">${items.length === 0 ? '' : itemList(items, 'draft-lines')}</div>`
 }
 
 function searchHtml({ shop, form, results }: DraftPage): Html {
@@ -207,13 +237,14 @@ function termsHtml(page: DraftPage): Html {
 
 function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
   if (task.order === null) return ''
-  const { quote, credited, balance } = preview
+  const { current, balance } = preview
   const money = (amount: number): string =>
     `${amount < 0 ? '−' : ''}${shop.i18n.money(Math.abs(amount), task.order.currency)}`
-  const rest = balance - quote.total + credited
   const isEdit = task.kind === 'edit'
+  const credited = isEdit ? 0 : preview.credited
+  const rest = balance - current.total + credited
   return html`${factList('totals', [
-      credited !== 0 && [isEdit ? t('Credited') : t('Returned items'), money(-credited)],
+      credited !== 0 && [t('Returned items'), money(-credited)],
       rest !== 0 && [isEdit ? t('Paid') : t('Open balance of the order'), money(rest)],
     ])}
     <p class="total" role="status">
@@ -226,7 +257,7 @@ function describeOutcome({ kind, order }: Task): { warning: string; action: stri
     return { warning: t('This takes the stock, and emails the confirmation.'), action: t('Create order') }
   if (kind === 'exchange')
     return {
-      warning: t('This credits the returned items, and creates a new order. It can’t be undone.'),
+      warning: t('This credits the returned items, and creates a new order. Cancel that to undo it.'),
       action: t('Confirm exchange'),
     }
   const warning =
@@ -246,9 +277,9 @@ function summaryHtml(page: DraftPage): Html {
     percent: admin.percent.bind(admin),
   }
   const totals = html`${shippingHtml(page)}
-  ${totalsHtml(formats, preview.quote, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
+  ${totalsHtml(formats, preview.current, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
   const confirm = html`<p><small>${warning}</small></p>
-    <button name="confirm" value="${preview.quote.total}">${action}</button>`
+    <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
     <h2>${t('Summary')}</h2>
     ${preview.lines.length === 0 ? '' : totals}

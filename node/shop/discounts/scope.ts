@@ -54,16 +54,15 @@ export function listExcluded(
   lines: readonly ScopeLine[],
 ): VariantId[] {
   if (collections === undefined && excludesReduced !== true) return []
-  const covered = new Map<Handle, Product | null>()
-  const readCovered = (handle: Handle): Product | null => {
-    const product = rows.products.get(handle)
-    return product && (collections === undefined || isInAny(rows, product, collections)) ? product : null
-  }
+  const products = new Map<Handle, Product | null>()
+  const read = (handle: Handle): Product | null => rows.products.get(handle)
   const isExcluded = ({ variant: id, unitPrice }: ScopeLine): boolean => {
     const handle = rows.variants.get(id)?.handle
-    const product = handle === undefined ? null : covered.getOrInsertComputed(handle, readCovered)
+    const product = handle === undefined ? null : products.getOrInsertComputed(handle, read)
     const variant = product?.variants.find((one) => one.id === id)
     if (variant === undefined) return true
+    // A collection lists a product if any variant is in its price range, but covers only those variants.
+    if (collections && !isInAny(rows, { ...product!, variants: [variant] }, collections)) return true
     const regular = findFormerPrice(variant) ?? variant.price
     return excludesReduced === true && (unitPrice ?? variant.price.amount) < regular.amount
   }

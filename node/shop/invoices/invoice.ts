@@ -43,6 +43,8 @@ export const invoiceSchema = z.object({
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
   paidAt: text().nullable(),
   amountDue: z.int(),
+  /** For an invoice: what was paid for it, if that is something, but more or less than its total. */
+  amountPaid: z.int().optional(),
   /** For an invoice with an amount due: it must be paid this many calendar days after an instant. */
   due: z.object({ from: text(), days: z.int() }).optional(),
   /**
@@ -103,7 +105,7 @@ export const invoiceSchema = z.object({
   fee: z.int().optional(),
   /**
    * What a credit note gives beyond its lines and shipping. It is negative if earlier credit notes gave part
-   * of their value.
+   * of their value. In an invoice, it is the restocking fees less the credits that name nothing.
    */
   adjustment: z.int(),
   taxes: z.array(taxLineSchema),

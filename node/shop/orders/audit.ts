@@ -1,6 +1,7 @@
 import { diffValues, type Audited, fieldChange } from '../../util/audit.ts'
 import type { OrderId } from '../../util/ids.ts'
 import type { TransitionBody } from './changes/order-change.ts'
+import { getCurrent } from './ledger/current.ts'
 import { listDocuments } from './ledger/invoicing.ts'
 import { getLedger } from './ledger/ledger.ts'
 import { pickPersonalData } from './order.ts'
@@ -14,11 +15,20 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
   const read = () => {
     const order = rows.orders.get(id)
     if (order === null) return null
-    const { number, status, total, holds, confirmBy, history, lines } = order
+    const { number, status, holds, confirmBy, paymentMethod, history } = order
+    const { lines, total } = getCurrent(order)
     const { paid, refunded, credited } = getLedger(order)
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
-    const facts = { status, ...money, holds, confirmBy, invoice: listDocuments(rows, order)[0], items }
+    const facts = {
+      status,
+      ...money,
+      holds,
+      confirmBy,
+      paymentMethod,
+      invoice: listDocuments(rows, order)[0],
+      items,
+    }
     const { contact, tracking, ...rest } = pickPersonalData(order)
     // These are compared as a whole, because the path of a field would have what the shopper wrote.
     const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)

@@ -117,7 +117,7 @@ export type OpenOrders = z.infer<typeof openOrdersSchema>
  * The reasons why an order must not ship. `restored`: it is in review after a restore or recovery.
  * `disputed`: a dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all
  * its items are credited, or all its money is to be refunded. `cancellation-requested`: the shopper wants to
- * cancel it while it is being packed. `overshipped`: a parcel has left with units that the order no longer
+ * cancel it, and staff must decide. `overshipped`: a parcel has left with units that the order no longer
  * had.
  */
 export const holdSchema = z.enum([
@@ -149,7 +149,7 @@ export const itemsSchema = z.object({
   ),
   /** Set if no line goes into a parcel. The order is then `shipped` by `system` as soon as nothing is due. */
   requiresShipping: z.literal(false).optional(),
-  /** With shipping, tax and discount. Credits do not change it. */
+  /** With shipping, tax and discount. Credits do not change it, so show that of `getCurrent`. */
   total: z.int(),
   /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */
   quote: quoteSchema.optional(),
@@ -216,6 +216,10 @@ const historyEntrySchema = z.object({
   shipment: z.int().optional(),
   /** For `voided`, and a refund's void: the index of the entry whose credit or write-off no longer counts. */
   voids: z.int().optional(),
+  /** Set on the cancellation of an exchange whose customer keeps the items that were to come back. */
+  voidsReturn: z.literal(true).optional(),
+  /** For `changed`: how the order is to be paid from then on. */
+  paymentMethod: paymentMethodSchema.optional(),
   /** Set if the units of the voided credit are to ship again. */
   isUnshipping: z.literal(true).optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
@@ -281,6 +285,8 @@ export const orderRecordSchema = z.object({
    * and the next one is an invoice again.
    */
   voidedDocuments: z.int().optional(),
+  /** The credits in this many history entries are deducted in the invoice, and so get no credit note. */
+  invoicedRevision: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),

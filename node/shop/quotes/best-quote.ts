@@ -26,6 +26,14 @@ function hasDelivery({ shippingOptions }: QuoteResult): boolean {
   return shippingOptions.some(({ pickup }) => pickup === undefined)
 }
 
+/** Prices lines with the entered discount, unless it loses more in free shipping than it takes off. */
+function quoteEntered(pricing: QuoteRows['pricing'], lines: readonly PricedLine[], choices: QuoteChoices) {
+  const entered = pricing.quote(lines, choices)
+  if (choices.discount === undefined) return entered
+  const plain = pricing.quote(lines, { ...choices, discount: undefined })
+  return plain.shippingProblem === null && plain.quote.total < entered.quote.total ? plain : entered
+}
+
 /**
  * Prices lines with the entered discount of `choices` or with none, unless one of `automatic` lowers the
  * total. If one of them gives `shownTotal`, it wins, so that a new automatic discount refuses no order.
@@ -37,7 +45,7 @@ export function findBestQuote(
   automatic: readonly AppliedDiscount[],
   shownTotal?: number,
 ): QuoteResult {
-  const entered = pricing.quote(lines, choices)
+  const entered = quoteEntered(pricing, lines, choices)
   if (automatic.length === 0) return entered
   // Rates depend on the discounted value, so a discount can leave an order without its shipping.
   const others = automatic

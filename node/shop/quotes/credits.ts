@@ -4,8 +4,9 @@
  */
 
 import { z } from 'zod'
+import { orderIdSchema } from '../../util/id-schemas.ts'
 import { allocate, scale, sum } from './rounding.ts'
-import { computeTaxes, sumGross, taxLineSchema, type TaxLine, type Totals } from './totals.ts'
+import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
 /**
  * A credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include tax only
@@ -20,6 +21,8 @@ export const creditSchema = z.object({
   /** What is credited of the shipping, or null. `shippingShares` divides it like the order's `shipping`. */
   shipping: z.int().nullable(),
   shippingShares: z.array(z.int()).optional(),
+  /** Set if its price reductions are a part of the code's amount, for which this order has no room. */
+  discountFrom: orderIdSchema.optional(),
   /** The part of the lines and shipping that the shop keeps. */
   fee: z.int().optional(),
   /**
@@ -52,6 +55,8 @@ export type CreditRequest = {
   /** The units of each line, and an amount off those that are kept. */
   readonly quantities: readonly number[]
   readonly reductions?: readonly number[]
+  /** What the kept units of each line are worth. By default, their share of its value. */
+  readonly values?: readonly number[]
   readonly shipping: number | null
   /** How `shipping` is divided. By default, like what is left of the shipping. */
   readonly shippingShares?: readonly number[]
@@ -190,7 +195,7 @@ function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean)
  */
 export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
   const { quantities, reductions = [], shipping } = request
-  const kept = valueKept(totals, remainder, quantities)
+  const kept = request.values ?? valueKept(totals, remainder, quantities)
   const shippingShares = [...(request.shippingShares ?? allocate(shipping ?? 0, remainder.shipping))]
   const after = computeAmounts(
     totals,
@@ -233,13 +238,6 @@ export type Charge = {
   readonly shipping: Totals['shipping']
   /** Has the named taxes of the rates that are new to the order. */
   readonly taxes: readonly TaxLine[]
-}
-
-/** Returns totals with other lines, shipping and taxes, and the sums of those. */
-function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping' | 'taxes'>): Totals {
-  const subtotal = sum(parts.lines.map(({ amount }) => amount))
-  const discount = sum(parts.lines.map((line) => line.discount))
-  return { ...totals, ...parts, subtotal, discount, total: sumGross(parts.taxes) }
 }
 
 /**
@@ -285,29 +283,4 @@ export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines
     shipping.map(({ amount }) => amount),
   )
   return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
-}
-
-/**
- * Returns the totals of an exchange, with the tax of `credit` if its lines have the same net value at each
- * rate. If earlier credits have shortened it, its total decides, and may differ by one minor unit.
- */
-export function roundLike(totals: Totals, { taxes, total, unassigned = [] }: Credit): Totals {
-  const returned = subtract(
-    toAmounts({ ...totals, taxes }, taxes),
-    toAmounts({ ...totals, taxes }, unassigned),
-  )
-  const goods = restate(totals, { lines: totals.lines, shipping: [] }).taxes
-  const describe = (nets: readonly { rate: string; net: number }[]): string =>
-    nets
-      .flatMap(({ rate, net }) => (net === 0 ? [] : `${net} at ${rate}`))
-      .sort()
-      .join()
-  const amount = total - sumGross(goods)
-  const isEven =
-    total === sumAll(returned)
-      ? describe(goods) === describe(taxes.map(({ rate }, at) => ({ rate, net: returned[at]!.at(-1)! })))
-      : Math.abs(amount) <= 1
-  if (totals.pricesIncludeTax || !isEven || amount === 0) return totals
-  const { rate } = goods.reduce((one, other) => (other.tax > one.tax ? other : one))
-  return restate({ ...totals, taxRounding: { rate, amount } }, totals)
 }

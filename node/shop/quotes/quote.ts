@@ -26,6 +26,8 @@ import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './
 export const quoteSchema = totalsSchema.extend({
   /** With the value that it had then, which an edit of the order applies again. */
   discountCode: appliedDiscountSchema.nullable(),
+  /** For an exchange without a code of its own: that of the order which it replaces. It is no further use. */
+  inheritedCode: appliedDiscountSchema.optional(),
   shippingMethod: shippingOptionSchema.nullable(),
   /** The country whose tax is charged. Absent if the shop has no location. */
   taxCountry: text().optional(),

@@ -224,7 +224,7 @@ export class QuoteService {
     }
     const result = findPayable(choices.shippingMethod)
     // Each method can have another best discount, so it shows the price that choosing it would give.
-    const isChoosing = automatic.length > 0 && choices.destination !== undefined
+    const isChoosing = (automatic.length > 0 || discount !== undefined) && choices.destination !== undefined
     const shippingOptions = result.shippingOptions.map((option) =>
       isChoosing && option.name !== result.quote.shippingMethod?.name
         ? (findPayable(option.name).shippingOptions.find(({ name }) => name === option.name) ?? option)

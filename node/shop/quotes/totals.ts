@@ -74,7 +74,7 @@ export type TotalsInput = {
 export type Taxable = Totals['shipping'][number]
 
 /** Sums the amounts of each rate, in the order in which the rates first occur. */
-function sumByRate(amounts: readonly Taxable[]): Taxable[] {
+export function sumByRate(amounts: readonly Taxable[]): Taxable[] {
   const sums = new Map<string, number>()
   for (const { rate, amount } of amounts) sums.set(rate, (sums.get(rate) ?? 0) + amount)
   return Array.from(sums, ([rate, amount]) => ({ rate, amount }))
@@ -108,6 +108,22 @@ export function computeTaxes(
 /** Returns the sum of all net amounts and taxes. */
 export function sumGross(taxes: readonly TaxLine[]): number {
   return sum(taxes.map(({ net, tax }) => net + tax))
+}
+
+/** Returns totals with other lines, shipping and taxes, and the sums of those. */
+export function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping' | 'taxes'>): Totals {
+  const subtotal = sum(parts.lines.map(({ amount }) => amount))
+  const discount = sum(parts.lines.map((line) => line.discount))
+  return { ...totals, ...parts, subtotal, discount, total: sumGross(parts.taxes) }
+}
+
+/**
+ * Returns what an order costs beyond its lines and shipping: restocking fees, less the credits that name
+ * nothing. It includes tax only if prices do.
+ */
+export function getAdjustment({ pricesIncludeTax, subtotal, discount, shipping, taxes }: Totals): number {
+  const whole = pricesIncludeTax ? sumGross(taxes) : sum(taxes.map(({ net }) => net))
+  return whole - subtotal + discount - sum(shipping.map(({ amount }) => amount))
 }
 
 /** Returns what a discount takes off a subtotal. */
@@ -172,6 +188,8 @@ export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: numb
   const shares = parts.map(() => 0)
   for (const { rate, tax } of taxes) {
     const weights = parts.map((part) => (part.rate === rate ? part.amount : 0))
+    // A restocking fee may be all that is left at a rate.
+    if (sum(weights) === 0) continue
     for (const [index, share] of allocate(tax, weights).entries()) shares[index]! += share
   }
   return { lines: shares.slice(0, lines.length), shipping: sum(shares.slice(lines.length)) }

@@ -7,24 +7,31 @@ import { command, failed, succeeded } from '../../core/module.ts'
 import { omitUndefined, orderIdSchema, text } from '../../util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '../../util/ids.ts'
 import { watchOrder } from '../orders/audit.ts'
-import { completeIfReady, settleExchanges, storeChange, update } from '../orders/changes/apply-change.ts'
+import {
+  completeIfReady,
+  createEntry,
+  reject,
+  settleExchanges,
+  storeChange,
+  update,
+} from '../orders/changes/apply-change.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
-import { reissueInvoice } from '../orders/changes/reissue.ts'
+import { findReissueProblem, reissueInvoice } from '../orders/changes/reissue.ts'
 import { restartDeadline } from '../orders/changes/reopening.ts'
 import { resultByReference } from '../orders/commands.ts'
-import { planOffsets } from '../orders/ledger/exchanges.ts'
+import { planOffsets, withVersions } from '../orders/ledger/exchanges.ts'
 import { hasHold, withHold } from '../orders/ledger/holds.ts'
 import { listDocuments } from '../orders/ledger/invoicing.ts'
 import { isOpenStatus } from '../orders/ledger/ledger.ts'
 import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
+import { paymentMethodSchema } from '../orders/payment-methods.ts'
 import { insert, reportChange, toCustomer } from '../orders/placing/apply.ts'
-import { draftSchema, type Draft } from './draft.ts'
-import { spreadOverLines } from './moves.ts'
+import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
-import { toStoredItems, type Subject } from './pricing.ts'
-import { findRequestProblem } from './problems.ts'
+import { toStoredItems } from './pricing.ts'
+import { findMethodProblem, findRequestProblem } from './problems.ts'
 
 /** `hash` identifies the request, so that a retry finds what its first attempt has done. */
 const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
@@ -39,8 +46,7 @@ type Outcome = ApplyOutcome<OrderRecord>
 export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)
-  if (base !== null)
-    return { draft: spreadOverLines(draft, base), base, user: base.user, contact: base.contact }
+  if (base !== null) return { draft, base, user: base.user, contact: base.contact }
   const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
   return named === undefined ? { draft, base, user, contact: draft.contact } : null
 }
@@ -60,7 +66,7 @@ function applyDraft(
   const plan = planDraft(tables, subject, formatInstant(tables.calendarMs()))
   if (plan.rejection !== null)
     return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
-  if ((draft.total ?? plan.items.total) !== plan.items.total)
+  if (![undefined, plan.current.total, plan.items.total].includes(draft.total))
     return failed('total-changed', 'the total has changed')
   return apply(subject, plan)
 }
@@ -84,14 +90,28 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
 }
 
 /** Returns the metadata of the order's lines from now on, or undefined if none has any. */
-function toLineMetadata({ draft, base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
-  const { items, moves, targets, keepsLines } = plan
+function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
+  const { items, parts, targets, keepsLines } = plan
   const list = items.lines.map((_line, index) => (keepsLines && base!.lineMetadata?.[index]) || null)
-  for (const [index, { variant, metadata }] of draft.lines.entries()) {
-    const returned = draft.exchange?.lines?.find(({ line }) => base?.lines[line]?.variant === variant)
-    list[targets[index]!] = metadata ?? base?.lineMetadata?.[returned?.line ?? moves[index]!.origin] ?? null
-  }
+  for (const [index, { metadata = null }] of parts.entries()) list[targets[index]!] = metadata
   return list.some(Boolean) ? list : undefined
+}
+
+/** Credits the other orders that share a code with the order `id` what that has no room for. */
+function passOnDiscount(
+  tables: OrderRows,
+  id: OrderId,
+  { base }: Subject,
+  { passedOn }: DraftPlan,
+  position: EntryPosition,
+): void {
+  const entry = { status: 'credited', at: formatInstant(position.atMs), by: 'system' } as const
+  for (const [other, credit] of passedOn) {
+    if (other === base?.id) continue
+    const order = tables.orders.get(other)!
+    const history = [...order.history, { ...entry, credit: { ...credit, discountFrom: id } }]
+    storeChange(tables, order, withHistory(order, history), position)
+  }
 }
 
 function toNewOrder(
@@ -136,7 +156,7 @@ function payByReturn(
   tables: OrderRows,
   placed: OrderRecord,
   { draft, base }: Subject,
-  { credit }: DraftPlan,
+  { credit, passedOn }: DraftPlan,
   position: EntryPosition,
 ): OrderRecord {
   const first = base!
@@ -146,13 +166,12 @@ function payByReturn(
   const exchange = { order: order.id, number: order.number! }
   const goods = {
     ...entry,
-    credit,
+    credit: { ...credit!, ...(passedOn.has(first.id) && { discountFrom: order.id }) },
     ...omitUndefined({ restock: draft.exchange!.restock, isReturn }),
     exchange,
   }
   const credited = withHistory(first, [...first.history, { ...goods, status: 'credited' }])
-  const read = (id: OrderId): OrderRecord =>
-    [order, credited].find((one) => one.id === id) ?? tables.orders.get(id)!
+  const read = withVersions((id) => tables.orders.get(id)!, [order, credited])
   const amount = planOffsets(read, credited).find((change) => change.exchange === order.id)?.amount ?? 0
   const offset = withHistory(first, [...first.history, { ...goods, status: 'refunded', amount }])
   storeChange(tables, first, amount > 0 ? offset : credited, position)
@@ -179,6 +198,7 @@ export const createOrder = command('order.create', {
         ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
       }
       const placed = toNewOrder(tables, body, subject, items, position.atMs)
+      passOnDiscount(tables, placed.id, subject, plan, position)
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
       // The confirmation must not ask for money that the return has paid.
@@ -208,7 +228,12 @@ function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): Orde
 function hasOtherItems(before: OrderRecord, items: OrderItems): boolean {
   const describe = ({ lines, total, quote }: OrderItems): string =>
     JSON.stringify([
-      lines.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice]),
+      lines.map(({ variant, quantity, unitPrice }, line) => [
+        variant,
+        quantity,
+        unitPrice,
+        quote?.lines[line]!.discount ?? 0,
+      ]),
       [total, quote?.discountCode?.id, quote?.shippingMethod?.name],
     ])
   return describe(before) !== describe(items)
@@ -260,6 +285,7 @@ function applyEdit(
   if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
   const isInvoiced = listDocuments(tables, before).length > 0
   const after = isInvoiced && isRestated ? reissueInvoice(tables, edited, position) : edited
+  passOnDiscount(tables, before.id, subject, plan, position)
   // `reserve` has moved the stock, so only the status may differ.
   return update(tables, { ...after, status: before.status }, after, position)
 }
@@ -296,4 +322,49 @@ export const requestPayment = command('order.request-payment', {
     return succeeded(null)
   },
   audit: (rows, { order }) => watchOrder(rows, order, 'payment-requested'),
+})
+
+/**
+ * Changes how an order's amount due will be paid, unless it has that method. The order gets a new deadline, and
+ * its customer an e-mail. An invoice that asks for the money is issued anew.
+ */
+export const setPaymentMethod = command('order.set-payment-method', {
+  level: 1,
+  body: transitionBody
+    .pick({ order: true, by: true, revision: true })
+    .extend({ paymentMethod: paymentMethodSchema }),
+  apply(tables: OrderRows, body, position): Outcome {
+    const { order: id, paymentMethod, revision } = body
+    const before = tables.orders.get(id)
+    if (before === null) return failed('not-found', 'no such order')
+    if (before.paymentMethod === paymentMethod) return succeeded(omitPersonalData(before))
+    if (revision !== undefined && revision !== before.history.length)
+      return failed('precondition-failed', 'the order has changed since', { status: before.status })
+    const [invoice] = listDocuments(tables, before)
+    const isAsking = invoice !== undefined && tables.invoices.get(invoice)!.amountDue > 0
+    const problem =
+      findMethodProblem(before, paymentMethod) ??
+      (isAsking ? findReissueProblem(tables, before, invoice) : null)
+    if (problem !== null) return reject({ problem }, before)
+    // Staff vouch for the order, so it needs no confirmation, and leaves its client's limits.
+    const { confirmBy: _confirmBy, ...confirmed } = before
+    tables.unpaid.delete(id)
+    tables.deadlines.delete(id)
+    const history = [...before.history, { ...createEntry('changed', body, position.atMs), paymentMethod }]
+    const changed = restartDeadline(
+      tables,
+      withHistory({ ...confirmed, paymentMethod }, history),
+      position.atMs,
+    )
+    const outcome = update(
+      tables,
+      before,
+      isAsking ? reissueInvoice(tables, changed, position) : changed,
+      position,
+    )
+    if (findRequestProblem(changed) === null) tables.orders.appendEvent(changed, 'payment-requested')
+    return outcome
+  },
+  ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })

@@ -11,7 +11,7 @@ import { priceAmountSchema } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { discountCodeSchema } from '../discounts/discount.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
-import { itemsSchema } from '../orders/order.ts'
+import { itemsSchema, type OrderRecord } from '../orders/order.ts'
 import { paymentMethodSchema } from '../orders/payment-methods.ts'
 import { quoteSchema } from '../quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '../quotes/shipping.ts'
@@ -28,16 +28,13 @@ export const draftSchema = z.object({
       z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
-        /**
-         * By default that of the edited order's line, or of the units that it replaces evenly, or else the
-         * catalog's.
-         */
+        /** By default that of `line`, unless the variant has another price in the catalog. */
         unitPrice: priceAmountSchema.optional(),
-        /** By default that of the edited line, or of a returned one with the variant. */
-        metadata: metadataSchema.optional(),
+        /** By default that of `line`. Null removes it. */
+        metadata: metadataSchema.nullable().optional(),
         /**
-         * The index of the edited order's line that this one continues. By default, the first unused one of
-         * the variant.
+         * The index of the edited or returned line that this one continues, also with another variant. By
+         * default, one with its variant, or else with its product.
          */
         line: z.int().min(0).optional(),
       }),
@@ -62,16 +59,26 @@ export const draftSchema = z.object({
   ignorePacking: z.boolean().optional(),
   /** The order of which `lines` come back for these items. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
-  /** Precondition: the total that staff saw. */
+  /** Precondition: the total that staff saw, of the preview's `current` or `quote`. */
   total: z.int().min(0).optional(),
 })
 /** The items, prices and customer of an order as staff enter them. */
 export type Draft = z.infer<typeof draftSchema>
 
+/** A draft, with the order that it edits or exchanges, and its customer. */
+export type Subject = Pick<OrderRecord, 'user' | 'contact'> & {
+  readonly draft: Draft
+  readonly base: OrderRecord | null
+}
+
 /** What a draft would become. */
 export const previewSchema = z.object({
   lines: itemsSchema.shape.lines,
+  /** The index of the order's line that each line continues, or -1. */
+  origins: z.array(z.int()),
+  /** All that the order has then been charged, and what its credits leave of that. */
   quote: quoteSchema,
+  current: quoteSchema,
   shippingOptions: z.array(shippingOptionSchema),
   /** Of an exchange: the value of the returned items. Of an edit: all credits of the order from then on. */
   credited: z.int(),

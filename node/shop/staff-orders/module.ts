@@ -1,13 +1,13 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
-import { createOrder, editOrder, requestPayment } from './commands.ts'
+import { createOrder, editOrder, requestPayment, setPaymentMethod } from './commands.ts'
 import { StaffOrderService } from './staff-orders.ts'
 
 /** Orders that staff create, edit and exchange. They are rows of the orders module. */
 export const staffOrdersModule = defineModule({
   name: 'staff-orders',
   needs: [ordersModule],
-  commands: [createOrder, editOrder, requestPayment],
+  commands: [createOrder, editOrder, requestPayment, setPaymentMethod],
   digest: null,
   create: (core) => ({ staffOrders: new StaffOrderService(core) }),
 })

@@ -6,18 +6,25 @@ import { orderTotalMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
 import { findReissueProblem } from '../orders/changes/reissue.ts'
-import { listRelated, relatedOrdersMax } from '../orders/ledger/exchanges.ts'
+import { deductCredits } from '../orders/ledger/current.ts'
+import { listExchanges, listRelated, relatedOrdersMax } from '../orders/ledger/exchanges.ts'
 import { listDocuments } from '../orders/ledger/invoicing.ts'
-import { countReturnable, getExpectedLedger, getRemainder } from '../orders/ledger/ledger.ts'
+import {
+  countReturnable,
+  getExpectedLedger,
+  getRemainder,
+  isSale,
+  listStoredCredits,
+} from '../orders/ledger/ledger.ts'
 import { planTransition, type Rejection } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { isErased, toCustomer } from '../orders/placing/apply.ts'
-import { roundLike } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
 import { canSell } from '../stock/stock.ts'
-import type { Draft, Preview } from './draft.ts'
-import { getEdited, priceDraft, type PricedDraft, type Subject } from './pricing.ts'
+import { findInheritedCode } from './discount.ts'
+import type { Draft, Preview, Subject } from './draft.ts'
+import { alignExchange, getEdited, priceDraft, type PricedDraft } from './pricing.ts'
 import { findEditProblem, findExchangeProblem } from './problems.ts'
 
 /**
@@ -25,7 +32,7 @@ import { findEditProblem, findExchangeProblem } from './problems.ts'
  * items.
  */
 export type DraftPlan = PricedDraft &
-  Pick<Preview, 'credited' | 'balance'> & {
+  Pick<Preview, 'current' | 'credited' | 'balance'> & {
     readonly rejection: Rejection | null
     /** The units of each variant to take from stock. Below 0, they go back. */
     readonly units: ReadonlyMap<VariantId, number>
@@ -54,49 +61,62 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   return problem === null ? null : { problem }
 }
 
-/** Returns why a draft's lines don't fit the order that it edits, or null. */
-function checkOrigins(
-  order: OrderRecord,
-  { lines }: Draft,
-  { moves, going, items }: PricedDraft,
-): Rejection | null {
-  for (const [index, { variant, line, unitPrice }] of lines.entries()) {
-    const isTwice = lines.findIndex((other) => other.line === line) < index
-    if (line !== undefined && (order.lines[line]?.variant !== variant || isTwice))
-      return {
-        problem: withValues('line {line} has another variant, or is named twice', { line }),
-        path: `lines.${index}.line`,
-      }
-    const { origin, coming } = moves[index]!
-    const old = order.lines[origin]
-    if (old !== undefined && coming === 0 && (unitPrice ?? old.unitPrice) !== old.unitPrice) {
+/** Returns why a draft's lines don't fit what has shipped of the order that it edits, or null. */
+function checkShipped(order: OrderRecord, { lines }: Draft, { parts }: PricedDraft): Rejection | null {
+  for (const [index, { unitPrice }] of lines.entries()) {
+    if (
+      unitPrice !== undefined &&
+      !parts.some((part) => part.row === index && part.unitPrice === unitPrice)
+    ) {
+      const old = order.lines[parts[index]!.origin]!
       const problem = withValues('{title} has shipped; keep its price here, and refund or credit an amount', {
         title: old.title,
       })
       return { problem, path: `lines.${index}.unitPrice` }
     }
   }
-  const kept = getRemainder(order).quantities
   for (const [line, shipped] of countReturnable(order).entries())
-    if (kept[line]! - going[line]! < shipped) {
+    if (shipped > 0 && !parts.some(({ origin, staying }) => origin === line && staying >= shipped)) {
       const problem = withValues('{count} × {title} has shipped; keep it here, and exchange or refund it', {
         count: shipped,
         title: order.lines[line]!.title,
       })
       return { problem, path: 'lines' }
     }
-  const isFull = items.lines.length > orderLinesMax
-  return isFull
-    ? { problem: withValues('an order has at most {count} lines', { count: orderLinesMax }), path: 'lines' }
+  return null
+}
+
+/** Refuses another code for an order whose exchanges were priced with the one that it has. */
+function checkCodeChange(
+  { orders }: OrderRows,
+  order: OrderRecord,
+  { items }: PricedDraft,
+): Rejection | null {
+  const isShared = listExchanges(order).some((one) => !one.isVoided || isSale(orders.get(one.order)!.status))
+  return isShared && order.quote?.discountCode?.id !== items.quote.discountCode?.id
+    ? { problem: 'an order with an exchange keeps its code; credit an amount instead', path: 'discountCode' }
     : null
 }
 
-function checkLines(tables: OrderRows, { lines, moves }: PricedDraft, units: DraftPlan['units']) {
+function checkLines(
+  tables: OrderRows,
+  { base }: Subject,
+  { lines, parts, items }: PricedDraft,
+  units: DraftPlan['units'],
+) {
   if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
+  if (items.lines.length > orderLinesMax)
+    return {
+      problem: withValues('an order has at most {count} lines', { count: orderLinesMax }),
+      path: 'lines',
+    }
   for (const [index, { variant, title }] of lines.entries()) {
-    const path = `lines.${index}`
+    const { row, origin: line } = parts[index]!
+    const path = `lines.${row}`
+    if (line >= (base?.lines.length ?? 0))
+      return { problem: withValues('the order has no line {line}', { line }), path: `${path}.line` }
     const needed = units.get(variant)!
-    if ((needed > 0 || moves[index]!.origin < 0) && tables.variants.get(variant) === null)
+    if ((needed > 0 || base?.lines[line]?.variant !== variant) && tables.variants.get(variant) === null)
       return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
     const level = tables.stock.get(variant)
     if (needed > 0 && !canSell(level, needed)) {
@@ -140,6 +160,7 @@ function findDiscount(
   const { discountCode: code = held?.code ?? null } = subject.draft
   if (code === null) return undefined
   if (code === held?.code) return held
+  if (code === findInheritedCode(tables, subject)?.code) return undefined
   const discount = discounts.get(code)
   if (discount === null) return { reason: 'unknown' }
   const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
@@ -166,7 +187,8 @@ function settleEdit(order: OrderRecord, priced: PricedDraft): Settlement {
   // The ledger ends an order of which nothing is owed and everything is refunded.
   const isEmptied = owed === 0 && (credited > 0 || paid > refunded)
   const rejection = isEmptied ? { problem: 'an order with a payment or a credit can’t become free' } : null
-  return { ...priced, credited, balance: owed - paid + refunded, rejection }
+  const { quote: current } = deductCredits(priced.items, listStoredCredits(order).concat(priced.credit ?? []))
+  return { ...priced, current, credited, balance: owed - paid + refunded, rejection }
 }
 
 function settleExchange(order: OrderRecord, { exchange }: Draft, priced: PricedDraft): Settlement {
@@ -177,14 +199,21 @@ function settleExchange(order: OrderRecord, { exchange }: Draft, priced: PricedD
   const { balance } = getExpectedLedger(order)
   if ('problem' in plan) {
     const rejection = { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' }
-    return { ...priced, credited: 0, balance: balance + priced.items.total, rejection }
+    return {
+      ...priced,
+      current: priced.items.quote,
+      credited: 0,
+      balance: balance + priced.items.total,
+      rejection,
+    }
   }
-  const credit = plan.credit!
-  const quote = { ...priced.items.quote, ...roundLike(priced.items.quote, credit) }
+  const credit = priced.passedOn.get(order.id) ?? plan.credit!
+  const quote = { ...priced.items.quote, ...alignExchange(order, credit, priced.items.quote) }
   const items = { ...priced.items, quote, total: quote.total }
   return {
     ...priced,
     items,
+    current: quote,
     credit,
     credited: credit.total,
     balance: balance + quote.total - credit.total,
@@ -214,7 +243,7 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
   const units = countUnits(draft, edited)
   const settled: Settlement =
     base === null
-      ? { ...priced, credited: 0, balance: priced.items.total, rejection: null }
+      ? { ...priced, current: priced.items.quote, credited: 0, balance: priced.items.total, rejection: null }
       : edited === null
         ? settleExchange(base, draft, priced)
         : settleEdit(base, priced)
@@ -222,10 +251,13 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
   const noRate = 'no shipping rate covers this order; enter a method and a price of your own'
   const rejection =
     checkBase(tables, subject) ??
-    (edited === null ? settled.rejection : checkOrigins(edited, draft, priced)) ??
-    checkLines(tables, priced, units) ??
+    (edited === null
+      ? settled.rejection
+      : (checkShipped(edited, draft, priced) ?? checkCodeChange(tables, edited, priced))) ??
+    checkLines(tables, subject, priced, units) ??
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
     (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
     (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
-  return { ...settled, rejection, units }
+  const elsewhere = [...priced.passedOn].map(([id, credit]) => (id === base?.id ? 0 : credit.total))
+  return { ...settled, balance: settled.balance - sum(elsewhere), rejection, units }
 }

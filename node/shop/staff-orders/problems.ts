@@ -5,7 +5,9 @@ import { hasHold, isInReview } from '../orders/ledger/holds.ts'
 import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger/ledger.ts'
 import { changesMax } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { needsDelivery } from '../orders/shipments/fulfillment.ts'
+import type { PaymentMethod } from '../orders/payment-methods.ts'
+import { hasParcel, needsDelivery } from '../orders/shipments/fulfillment.ts'
+import { listShipments } from '../orders/shipments/shipments.ts'
 import { sum } from '../quotes/rounding.ts'
 
 /** The most edits of an order. Each keeps the earlier lines in its history. */
@@ -52,4 +54,16 @@ export function findRequestProblem(order: OrderRecord): Message | null {
   if (order.holds !== undefined)
     return withValues('the order is on hold: {hold}', { hold: order.holds.map(nested) })
   return order.contact?.email && order.erasure === undefined ? null : 'the order has no email address'
+}
+
+/** Returns why an order's payment method can't become `method`, or null. */
+export function findMethodProblem(order: OrderRecord, method: PaymentMethod): Message | null {
+  if (!isUnpaid(order)) return 'nothing is due for the order'
+  if (order.isPaymentProcessing === true) return 'a payment of the order is being processed'
+  if (order.history.length >= changesMax)
+    return withValues('an order has at most {count} changes', { count: changesMax })
+  const canCollect = hasParcel(order) && listShipments(order).length === 0
+  return method === 'on-delivery' && !canCollect
+    ? 'only an order’s first parcel can be paid on delivery'
+    : null
 }

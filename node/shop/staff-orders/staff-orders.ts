@@ -6,8 +6,9 @@ import { SoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
+import type { PaymentMethod } from '../orders/payment-methods.ts'
 import { computeOrderId } from '../orders/placing/checkout.ts'
-import { createOrder, editOrder, loadSubject, requestPayment } from './commands.ts'
+import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
 import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
 import { planDraft } from './plan.ts'
 
@@ -39,10 +40,12 @@ export class StaffOrderService {
       const subject = loadSubject(stores.shop, draft)
       if (subject === null) return null
       const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
-      const { lines, items, shippingOptions, credited, balance, rejection } = plan
+      const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
       return {
         lines,
+        origins: parts.map(({ origin }) => origin),
         quote: items.quote,
+        current,
         shippingOptions: [...shippingOptions],
         credited,
         balance,
@@ -74,6 +77,18 @@ export class StaffOrderService {
   /** Replaces the items of the order `draft.edit`, once per revision and content. Throws like `create`. */
   async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
     return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
+  }
+
+  /**
+   * Changes how an unpaid order will be paid. Idempotent.
+   * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async setPaymentMethod(
+    base: NonNullable<Draft['edit']>,
+    paymentMethod: PaymentMethod,
+    by: string,
+  ): Promise<OrderRecord> {
+    return await this.#log.submit(setPaymentMethod, { ...base, paymentMethod, by })
   }
 
   /**

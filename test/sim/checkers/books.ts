@@ -281,14 +281,22 @@ function* checkOrderDocuments({ documents }: Books, { order, credits }: Balance)
   if (own.length === 0) return
   const invoices = own.filter(({ kind }) => kind === 'invoice')
   const invoiced = invoices.flatMap(({ taxes }) => taxes)
-  if (invoices.length !== 1 || formatTaxes(invoiced) !== formatTaxes(order.taxes))
+  // An invoice bills what the credits until then have left, and each later one has a credit note.
+  const stored = order.history.map(({ credit }) => credit?.taxes ?? [])
+  const deducted = stored
+    .map((_taxes, index) => stored.slice(0, index + 1).flat())
+    .find((taxes) => formatTaxes([...invoiced, ...taxes]) === formatTaxes(order.taxes))
+  if (invoices.length !== 1 || deducted === undefined)
     yield (
       `order ${order.id} is of ${formatTaxes(order.taxes)}, ` +
       `its ${invoices.length} invoices of ${formatTaxes(invoiced)}`
     )
   const notes = own.filter(({ kind }) => kind !== 'invoice').flatMap(({ taxes }) => taxes)
   const due = order.status === 'cancelled' || order.status === 'refunded' ? order.taxes : credits
-  if (sumGross(notes) + sumGross(due) > 0 && formatTaxes(notes) !== formatTaxes(due))
+  if (
+    sumGross(notes) + sumGross(due) > 0 &&
+    formatTaxes([...(deducted ?? []), ...notes]) !== formatTaxes(due)
+  )
     yield (
       `order ${order.id} was credited ${formatTaxes(due)}, ` +
       `and its credit notes are of ${formatTaxes(notes)}`

@@ -210,10 +210,9 @@ function findProblem(request: Sent, results: readonly Result[]): string | null {
   const max = Number(outcomes.some(({ kind }) => kind !== 'refused'))
   if (results.length < min || results.length > max)
     return `was ${outcomes.map(({ kind }) => kind).join(' and ')}, and has applied ${results.length} times`
-  // An edit that names a variant without a price continues all of its lines. The further ones come last.
+  // A line that continues several of the order's is divided like them. The further parts come last.
   const isSpread = (variant: string): boolean =>
-    draft.edit !== undefined &&
-    draft.lines.some((sent) => sent.variant === variant && sent.unitPrice === undefined)
+    (draft.edit ?? draft.exchange) !== undefined && draft.lines.some((sent) => sent.variant === variant)
   const hasSameLines = ({ lines }: Items): boolean =>
     lines.length >= draft.lines.length &&
     lines.every(({ variant, quantity, unitPrice }, index) => {

@@ -2,10 +2,12 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import { isCancelledExchange, isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import {
   countReturned,
   getAmountDue,
+  getCashLedger,
   getConfirmationDeadline,
   getExpectedLedger,
   isExchanged,
@@ -118,7 +120,9 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   if (isExpired(order)) return t('Expired')
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
-  if (isExchanged(order)) return t('Exchanged')
+  if (isCancelledExchange(order)) return t(statusLabels.cancelled)
+  if (isExchanged(order) || (isReturned && isOnlyOffset(order) && getCashLedger(order).offset < 0))
+    return t('Exchanged')
   if (isReturned) return t('Returned')
   if (status === 'shipped' && !hasParcel(order)) return t('Completed')
   return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])
@@ -130,7 +134,11 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
  */
 export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
-  const isPlain = payment === undefined || payment === 'paid' || payment === status
+  const isPlain =
+    payment === undefined ||
+    payment === 'paid' ||
+    payment === status ||
+    (isOnlyOffset(order) && (getCashLedger(order).offset === 0 || getCurrent(order).lines.length === 0))
   const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
   const paymentLabel = isRefunding
     ? t('Refund pending')
@@ -305,7 +313,7 @@ export function orderCells(shop: AppContext, order: OrderRecord): (Html | string
     formatCustomer(order),
     itemsHtml(order),
     statusBadge(shop, order),
-    shop.i18n.money(order.total, order.currency),
+    shop.i18n.money(getCurrent(order).total, order.currency),
   ]
 }
 

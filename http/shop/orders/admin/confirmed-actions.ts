@@ -1,6 +1,7 @@
 /** Marks the selected orders as paid, or confirms, cancels or deletes them, after a confirmation. */
 
 import { html } from 'hono/html'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import {
   getAmountDue,
   getConfirmationDeadline,
@@ -99,6 +100,7 @@ const cancellation: Action = {
       ${restockCheckbox(form)}`,
   findObstacle(order) {
     if (!isOpenStatus(order.status)) return t('Only an open order can be canceled.')
+    if (order.exchangeFor) return t('This is an exchange. Open it, and say whether its items came back.')
     return hasShipment(order) ? t('Part of this order has shipped. Open it to cancel the rest.') : null
   },
   async apply({ shop, staff, form }, { id }) {
@@ -147,9 +149,9 @@ const deletion: Action = {
 function confirmationView(action: Action, selection: OrderSelection, message: string | null = null): View {
   const { shop, orders, errors } = selection
   const rows = orders.map((order) => {
-    const { id, total, currency } = order
+    const { id, currency } = order
     const obstacle = action.findObstacle(order)
-    const amount = action.amount?.read(order) ?? total
+    const amount = action.amount?.read(order) ?? getCurrent(order).total
     const reason = obstacle ?? errors?.get(id)
     const revision = hidden({ [`revision.${id}`]: formatRevision(shop, order) })
     const error = reason === undefined ? '' : html`<small class="error">${reason}</small>`

@@ -134,7 +134,7 @@ const forms = {
       .object({ shipment: integer(1), onlyOvershipped: flag })
       .transform(({ shipment, onlyOvershipped }) => ({ shipmentNumber: shipment, onlyOvershipped })),
   ),
-  cancelled: buttonForm(z.object({ restock: flag })),
+  cancelled: buttonForm(z.object({ restock: flag, voidsReturn: flag, ignoreLimits: flag })),
   reopened: buttonForm(z.object({ ignoreLimits: flag })),
 } satisfies Record<Exclude<OrderChange['to'], 'credited'>, OrderForm>
 

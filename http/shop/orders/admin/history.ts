@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { HistoryEntry, OrderItems, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -7,6 +7,7 @@ import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { describeBefore } from '../storefront/components.ts'
 import { statusLabels } from './components.ts'
 
 /** Status labels for an order's history, which names events ("Placed") and not states ("To ship"). */
@@ -32,6 +33,8 @@ function nameEvent({ history }: OrderRecord, entry: HistoryEntry): string {
   if (status === 'shipment-cancelled' && overshipped !== undefined) return t('Overshipped items restocked')
   if (voids !== undefined && history[voids]!.status === 'written-off') return t('Write-off voided')
   if (voids !== undefined && status === 'refund-failed') return t('Refund and its credit voided')
+  if (voids !== undefined && history[voids]!.exchange) return t('Return voided')
+  if (entry.paymentMethod !== undefined) return t('Payment method changed')
   if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
   if (isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
   if (status !== 'refund-failed' || by === 'system') return t(historyLabels[status])
@@ -84,30 +87,6 @@ function describeGoods(
   )
 }
 
-function describePrevious({ i18n }: AppContext, { lines, total }: OrderItems, currency: string): string {
-  const items = lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
-  return t('Before: {items} for {total}', { items, total: i18n.money(total, currency) })
-}
-
-/** Describes what an edit has added to the lines of `previous`, and what it has credited. */
-function describeEdit(
-  shop: AppContext,
-  order: OrderRecord,
-  entry: HistoryEntry,
-  previous: OrderItems,
-): string {
-  const added = order.lines.flatMap(({ title, quantity }, line) => {
-    const units = quantity - (previous.lines[line]?.quantity ?? 0)
-    return units === 0 ? [] : `${units} × ${title}`
-  })
-  return [
-    added.length > 0 && t('Added: {items}', { items: added.join(', ') }),
-    entry.credit !== undefined && t('Removed: {items}', { items: describeGoods(shop, order, entry) }),
-  ]
-    .filter(Boolean)
-    .join(' · ')
-}
-
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const { history, currency } = order
@@ -125,9 +104,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
       entry.shipment ?? (entry.lines && listAllShipments({ history: history.slice(0, index + 1) }).length)
     const { lines } = history.slice(index + 1).find(({ previous }) => previous)?.previous ?? order
     const goods = entry.previous
-      ? entry.keepsLines
-        ? describeEdit(shop, { ...order, lines }, entry, entry.previous)
-        : describePrevious(shop, entry.previous, currency)
+      ? t('Before: {items} for {total}', describeBefore(shop.i18n, order, index))
       : number === undefined
         ? describeGoods(shop, { ...order, lines }, entry)
         : t('Shipment {number}', { number })

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
@@ -144,7 +145,7 @@ function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
 }
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
-  const { contact, total, currency, createdAt } = order
+  const { contact, currency, createdAt } = order
   const email = contact?.name === undefined ? '' : formatEmail(contact.email ?? '')
   return [
     shipmentCheckbox(shop, order),
@@ -152,7 +153,7 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
     html`${formatCustomer(order)}<small>${email}</small>`,
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
-    order.lines.length === 0 ? '' : shop.i18n.money(total, currency),
+    order.lines.length === 0 ? '' : shop.i18n.money(getCurrent(order).total, currency),
   ]
 }
 

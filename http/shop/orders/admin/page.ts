@@ -1,15 +1,10 @@
 import { html } from 'hono/html'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  countFulfillable,
-  countReturned,
-  getAmountDue,
-  getQuote,
-  isOpenStatus,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { countReturnable, getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { Permission, Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -21,7 +16,7 @@ import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { section, type FormValues, type Content } from '../../../core/ui/forms/fields.ts'
+import { checkable, section, type Content, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -78,15 +73,14 @@ function changesTable({ i18n, node }: AppContext, { changes = [], currency }: Or
 
 function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const { i18n, branding } = shop
-  const { lines, total, currency } = order
-  if (lines.length === 0) return changesTable(shop, order)
-  const returned = countReturned(order)
-  const shipped = countShipped(order)
+  if (order.lines.length === 0) return changesTable(shop, order)
+  const { currency } = order
+  const { lines, quote } = getCurrent(order)
+  const shipped = countReturnable(order)
   const unshipped = countUnshipped(order)
-  const removed = countFulfillable(order).map((units, line) => lines[line]!.quantity - units)
   const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
   const rows = lines.map(
-    ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0 }, line) => {
+    ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0, line }) => {
       const backorderRemark = remark(
         backordered > 0 && unshipped[line]! > 0,
         t('{count} on backorder when ordered', { count: backordered }),
@@ -95,19 +89,13 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
         isPartiallyShipped(order) && requiresShipping !== false,
         t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }),
       )
-      const removedRemark = remark(removed[line] !== 0, t('{count} removed', { count: removed[line]! }))
-      const returnedRemark = remark(
-        returned[line] !== removed[line] && order.status !== 'cancelled',
-        t('{count} returned', { count: returned[line]! - removed[line]! }),
-      )
       return [
         html`<span class="thumb"
           >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
         >`,
         html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
         ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}`,
-        html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}
-          ${removedRemark} ${returnedRemark}`,
+        html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),
       ]
     },
@@ -119,8 +107,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
     percent: i18n.percent.bind(i18n),
   }
   return html`<section class="box">
-    ${table('list amounts lines order-lines', [], rows)}
-    <div class="order-totals">${totalsHtml(mixed, { ...getQuote(order), total }, currency)}</div>
+    ${rows.length === 0 ? html`<p>${mixed.t('order.noItems')}</p>` : table('list amounts lines order-lines', [], rows)}
+    <div class="order-totals">${totalsHtml(mixed, quote, currency)}</div>
   </section>`
 }
 
@@ -158,19 +146,35 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   return section(t('Customer'), card)
 }
 
-function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
+/** Asks what has become of the items that an exchange replaces. There is no default, because money depends on it. */
+function returnQuestion(first: { readonly number: string }, isLimited: boolean): Html {
+  const answer = (value: string, label: string): Html =>
+    html`<label class="check"
+      ><input type="radio" name="voidsReturn" value="${value}" required />${label}</label
+    >`
+  const anyway = ['true', t('Void it although its stock is sold or its code is used up')] as const
+  return html`<fieldset>
+    <legend>${t('Have the items of order {number} come back?', first)}</legend>
+    ${answer('true', t('No. The customer keeps them, and the exchange is undone.'))}
+    ${answer('false', t('Yes. They stay credited, and you refund them there.'))}
+    ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
+  </fieldset>`
+}
+
+function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: boolean): Html | '' {
   if (!isOpenStatus(order.status) || hasShipment(order) || !canChange(staff, 'cancelled')) return ''
   const advice = hasHold(order, 'disputed') ? disputedAdvice : msg('You will need to refund the payment.')
   const fields = html`<p>
-      ${t('The customer will see the order as canceled.')} ${order.payment === undefined ? '' : t(advice)}
+      ${t('The customer will see the order as canceled.')}
+      ${order.payment === undefined || order.exchangeFor ? '' : t(advice)}
     </p>
-    ${restockCheckbox({})}
+    ${order.exchangeFor && returnQuestion(order.exchangeFor, isLimited)} ${restockCheckbox({})}
     <button class="secondary">${t('Yes, cancel order')}</button>`
   return actionMenu(t('Cancel order'), [stepForm(shop, order, 'cancelled', fields)])
 }
 
 /** Renders the secondary actions in the page's header, and the way to the neighbors in the list. */
-function headActions(visit: AdminVisit, order: OrderRecord, others: Content): Html {
+function headActions(visit: AdminVisit, order: OrderRecord, others: Content, isLimited: boolean): Html {
   const href = orderHref(order.id)
   const hasSlip = isOpenStatus(order.status) && explainNotPacked(order) === null
   const actions = [
@@ -181,7 +185,7 @@ function headActions(visit: AdminVisit, order: OrderRecord, others: Content): Ht
       : '',
     others,
     refundLinks(visit.staff, order),
-    cancelForm(visit, order),
+    cancelForm(visit, order, isLimited),
   ]
   return html`<div class="toolbar order-actions">${actions}</div>`
 }
@@ -254,7 +258,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     </div>
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
-      ${headActions(visit, order, actions)}
+      ${headActions(visit, order, actions, 'ignoreLimits' in errors)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
     ${erasureNotice(order)}

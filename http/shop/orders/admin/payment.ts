@@ -4,6 +4,7 @@
  */
 
 import { html } from 'hono/html'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
@@ -12,6 +13,8 @@ import {
   getDeadline,
   getExpectedLedger,
   isOpenStatus,
+  isSale,
+  sumCredits,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { listVoidable } from '../../../../node/shop/orders/ledger/references.ts'
 import { planEntryVoid, planMoneyVoid } from '../../../../node/shop/orders/ledger/voids.ts'
@@ -159,9 +162,10 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
   const { paid, refunded, refunding, credited, writtenOff, offset } = getCashLedger(order)
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
+  const cancelled = credited - sumCredits(order)
   const rows = factList('totals', [
-    [t('Total'), money(order.total)],
-    credited !== 0 && [t('Credited'), `−${money(credited)}`],
+    [t('Total'), money(getCurrent(order).total)],
+    cancelled !== 0 && [t('Canceled'), `−${money(cancelled)}`],
     [t('Paid'), money(paid)],
     offset !== 0 && [
       offset > 0 ? t('From returned items') : t('Used for an exchange'),
@@ -232,16 +236,19 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, any
  * money is due.
  */
 function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
-  return order.history.flatMap(({ status, at, amount = 0, credit }, entry) => {
-    const isOffered = ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
+  return order.history.flatMap(({ status, at, amount = 0, credit, exchange }, entry) => {
+    const isOffered =
+      exchange !== undefined || ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
     if (!isOffered || 'problem' in planEntryVoid(entry, order)) return []
     const values = {
       amount: shop.i18n.money(credit?.total ?? amount, order.currency),
       time: shop.branding.admin.time(at),
     }
-    const label = credit
-      ? t('Void credit of {amount} ({time})', values)
-      : t('Void write-off of {amount} ({time})', values)
+    const label = exchange
+      ? t('Void the return for {number}: the customer keeps those items', exchange)
+      : credit
+        ? t('Void credit of {amount} ({time})', values)
+        : t('Void write-off of {amount} ({time})', values)
     const button = html`<p><button class="secondary breakable">${label}</button></p>`
     return [stepForm(shop, order, 'voided', hidden({ entry: String(entry) }), anyway, button)]
   })
@@ -303,6 +310,8 @@ function describePayment(order: OrderRecord): string {
   if (getCashLedger(order).refunding > 0 && getExpectedLedger(order).balance >= 0)
     return t('A refund is on its way.')
   const other = order.history.findLast(({ status }) => status === 'refunded')?.exchange
+  if (isOnlyOffset(order) && isSale(order.status) && getCashLedger(order).offset === 0)
+    return t(paymentMessages.paid)
   return other && isOnlyOffset(order)
     ? t('Money has moved to order {number}. Nothing was refunded here.', other)
     : t(paymentMessages[payment])

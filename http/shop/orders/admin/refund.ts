@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getExpectedLedger,
@@ -136,11 +137,9 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
   const details = order.lines.map(({ sku, unitPrice }, line) =>
     [sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · '),
   )
-  const rows = order.lines.map(({ title }, line) => [
+  const rows = getCurrent(order).lines.map(({ title, line }) => [
     html`${title}${lineMetadataHtml(order, line, 'staff')}<small>${details[line]}</small>`,
-    quantities[line] === 0
-      ? html`<small>${t('Credited')}</small>`
-      : unitsInput(state, `quantity-${line}`, title, quantities[line]!),
+    unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])
   if (sum(shares) > 0)

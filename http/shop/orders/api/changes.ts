@@ -109,7 +109,6 @@ const creditBody = requestObject('NewCredit', {
   ...goodsFields,
   amount: amountField.optional().describe('Money to take off besides `lines` and `shipping`, with tax'),
 })
-const cancelBody = requestObject('Cancellation', { restock: restockField })
 
 const chargebackBody = requestObject('NewChargeback', {
   reference: referenceBody.describe(
@@ -122,6 +121,14 @@ const voidBody = requestObject('Void', {
 })
 const reopenBody = requestObject('Reopening', {
   ignoreLimits: z.boolean().optional().describe('Proceed although its stock is sold, or its code is used up'),
+})
+const cancelBody = requestObject('Cancellation', {
+  restock: restockField,
+  voidsReturn: z
+    .boolean()
+    .optional()
+    .describe('For an exchange: the customer keeps the items that it replaces. Otherwise they stay credited'),
+  ...reopenBody.shape,
 })
 const refundVoidBody = requestObject('RefundVoid', {
   ...voidBody.shape,

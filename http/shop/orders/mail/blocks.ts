@@ -1,7 +1,7 @@
 /** The parts that e-mails about an order share. */
 
-import { getDeadline, getQuote, sumCredits } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import { getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -19,12 +19,7 @@ import { isLinkable, getOrderLinks } from '../order-links.ts'
 import { nameMethod } from '../payment/brands.ts'
 import { findWayToPay, findPaymentUrl } from '../payment/provider.ts'
 import { createTransferQr, listTransferFacts } from '../payment/transfer.ts'
-import {
-  describeCredited,
-  describeLine,
-  listAddresses,
-  shippingMethodText,
-} from '../storefront/components.ts'
+import { describeLine, listAddresses, listBalance, shippingMethodText } from '../storefront/components.ts'
 
 /** Returns the signed link to an order, or nothing once its customer is erased. */
 export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
@@ -48,21 +43,21 @@ export function quantities(
   return table('items', rows)
 }
 
-/** Lists the lines and totals as they were ordered, and what was taken off since. */
+/** Lists the lines and totals as they are now, and what was paid for them. */
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
-  const { lines, total, currency } = withLineMetadata(order)
-  const remarks = describeCredited(i18n, order)
-  const credited = sumCredits(order)
-  const items = lines.map((line, index) => ({
+  const { currency } = order
+  const { lines, quote, total } = getCurrent(order)
+  const items = lines.map((line) => ({
     variant: line.variant,
     label: labelLine(line),
-    detail: `${describeLine(i18n, order, line)}${remarks[index]}`,
+    detail: describeLine(i18n, order, line),
     value: i18n.money(line.unitPrice * line.quantity, currency),
   }))
-  const { before, included } = listTotals(i18n, getQuote(order), currency)
+  const { before, included } = listTotals(i18n, quote, currency)
   const totalRow = { label: i18n.t('cart.total'), value: i18n.money(total, currency), isTotal: true }
-  const creditRow = { label: i18n.t('pay.credited'), value: `−${i18n.money(credited, currency)}` }
-  const amounts = table('amounts', [...before, totalRow, ...included, ...(credited === 0 ? [] : [creditRow])])
+  const { rows, due } = listBalance(i18n, order)
+  const balance = [...rows, ...due.map((row) => ({ ...row, isTotal: true }))]
+  const amounts = table('amounts', [...before, totalRow, ...included, ...balance])
   return section(i18n.t('checkout.summary'), [...table('items', items), ...amounts])
 }
 

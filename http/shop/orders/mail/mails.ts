@@ -5,8 +5,11 @@
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import { listExchanges } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
+  getAmountDue,
   getCashLedger,
   getConfirmationDeadline,
   getLedger,
@@ -14,6 +17,7 @@ import {
   isByStaff,
   sumOffset,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
@@ -32,6 +36,7 @@ import {
   listTrackingNumbers,
   type Shipment,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { noPrimary } from '../../../../node/util/timing.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -50,7 +55,7 @@ import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { isLinkable } from '../order-links.ts'
-import { listRefusalDetails } from '../storefront/components.ts'
+import { formatCredited, listRefusalDetails } from '../storefront/components.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
@@ -64,13 +69,35 @@ export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
 }
 
-function exchanged(i18n: I18n, order: OrderRecord): Block[] {
-  if (order.exchangeFor === undefined) return []
-  const amount = i18n.money(sumOffset(order), order.currency)
-  return paragraph(i18n.t('mail.placed.exchange', { number: order.exchangeFor.number, amount }))
+/** Says what comes back for an exchange, and what that leaves of the balance of the `first` order. */
+function exchanged(i18n: I18n, order: OrderRecord, first: OrderRecord): Block[] {
+  const { entry } = listExchanges(first).find((one) => one.order === order.id)!
+  const then = getOrderAtRevision(first, entry + 1)
+  const number = first.number!
+  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const due = getAmountDue(then)
+  return [
+    ...paragraph(
+      i18n.t('mail.placed.exchange', {
+        number,
+        items: formatCredited(first, entry),
+        amount: money(sumOffset(order)),
+      }),
+    ),
+    ...paragraph(due > 0 ? i18n.t('mail.due.text', { number, amount: money(due) }) : ''),
+    ...refundDue(i18n, then),
+  ]
 }
 
-const placed: Compose = (shop, order, number) => {
+const describePlaced: MailRule['draft'] = async (shop, event) => {
+  const replaced = event.order?.exchangeFor?.order
+  const first = replaced && (await shop.node.orders.get(replaced))
+  // A voter that lags may not have the return yet.
+  if (first?.stale) throw noPrimary('no quorum confirmed the exchanged order')
+  return await forOrder((_shop, order, number) => placed(shop, order, number, first?.order))(shop, event)
+}
+
+function placed(shop: AppContext, order: OrderRecord, number: string, first?: OrderRecord): Content {
   const { i18n, node } = shop
   const delivery = hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'
   return {
@@ -78,7 +105,7 @@ const placed: Compose = (shop, order, number) => {
     title: i18n.t('mail.placed.title'),
     intro: i18n.t(`mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : delivery}`, { number }),
     blocks: [
-      ...exchanged(i18n, order),
+      ...(first === undefined ? [] : exchanged(i18n, order, first)),
       ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
@@ -177,6 +204,21 @@ const trackingChanged: Compose = (shop, order, number) => {
   }
 }
 
+/** Says what becomes of the money of a canceled exchange. What its return has paid goes back to that order. */
+function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonly number: string }): Block[] {
+  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const offset = sumOffset(order)
+  const paidHere = hasHold(order, 'disputed') ? 0 : -getLedger(order).balance - offset
+  const outcome = order.history.at(-1)!.voidsReturn
+    ? i18n.t('mail.cancelled.kept', { number })
+    : offset > 0
+      ? i18n.t('mail.cancelled.returned', { number, amount: money(offset) })
+      : ''
+  return [outcome, paidHere > 0 ? i18n.t('mail.refundDue', { amount: money(paidHere) }) : ''].flatMap(
+    paragraph,
+  )
+}
+
 const cancelled: Compose = (shop, order, number) => {
   const { i18n } = shop
   const entry = order.history.at(-1)
@@ -188,16 +230,17 @@ const cancelled: Compose = (shop, order, number) => {
     user: 'asked',
     admin: 'text',
   } as const
+  const { lines } = getCurrent({ ...order, history: order.history.slice(0, -1) })
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
     subject: i18n.t('mail.cancelled.subject', { number }),
     title: i18n.t('mail.cancelled.title'),
     intro: i18n.t(`mail.cancelled.${texts[by]}`, { number }),
     blocks: [
-      ...refundDue(i18n, order),
+      ...(order.exchangeFor ? exchangeCancelled(i18n, order, order.exchangeFor) : refundDue(i18n, order)),
       ...owesNothing,
       ...orderLink(shop, order, 'button'),
-      ...section(i18n.t('mail.cancelled.items'), quantities(withLineMetadata(order).lines)),
+      ...section(i18n.t('mail.cancelled.items'), quantities(lines)),
     ],
   }
 }
@@ -309,7 +352,7 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
     customer: order.contact?.email,
     subject: title,
     title,
-    intro: i18n.t('mail.merchant.cancelText'),
+    intro: i18n.t(order.exchangeFor ? 'mail.merchant.cancelExchange' : 'mail.merchant.cancelText'),
     blocks: [
       { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${order.id}` },
     ],
@@ -334,7 +377,7 @@ export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRul
 export const orderMails: readonly MailRule[] = [
   { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
   { on: 'order.cancellation-requested', to: 'merchant', draft: describeCancellationRequest },
-  { on: 'order.placed', to: 'customer', draft: forOrder(placed) },
+  { on: 'order.placed', to: 'customer', draft: describePlaced },
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
   { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },
   { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },

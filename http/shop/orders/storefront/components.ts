@@ -1,17 +1,20 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import {
+  isCancelledExchange,
+  isOnlyOffset,
+  listExchanges,
+} from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
-  countFulfillable,
-  countReturned,
   getCashLedger,
-  getQuote,
   isExpired,
   isOpenStatus,
   sumCredits,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
@@ -30,7 +33,7 @@ import {
   type Shipment,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { notice, factList, itemList } from '../../../core/ui/components.ts'
+import { factList, itemList, notice, type Fact } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import { privateThumbnail } from '../../../core/ui/image.ts'
@@ -49,8 +52,11 @@ function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
 }
 
-function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: HistoryEntry) {
+function nameEntry(order: OrderRecord, entry: HistoryEntry) {
+  const { status, by, isChargeback, exchange, voids = -1 } = entry
   if (exchange) return 'exchanged'
+  if (order.history[voids]?.exchange) return 'return-voided'
+  if (entry.paymentMethod !== undefined) return 'method-changed'
   if (status === 'partially-shipped' && isPickup(order)) return 'partially-ready'
   if (isChargeback) return status === 'refunded' ? 'chargeback' : 'chargeback-reversed'
   if (status === 'shipped' || status === 'overshipped') return nameShipped(order)
@@ -60,6 +66,8 @@ function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: H
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
+  if (isCancelledExchange(order))
+    return html`<span class="badge cancelled">${i18n.t('order.cancelled')}</span>`
   const isOffset = order.status === 'refunded' && isOnlyOffset(order)
   const name = order.status === 'shipped' ? nameShipped(order) : isOffset ? 'exchanged' : order.status
   const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
@@ -89,7 +97,9 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
     </div>`
   if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
   if (hasHold(order, 'cancellation-requested'))
-    return html`<p class="notice" role="status">${i18n.t('order.cancelRequested')}</p>`
+    return html`<p class="notice" role="status">
+      ${i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested')}
+    </p>`
   if (isBackordered(order) && !hasShipment(order))
     return html`<p class="notice">${i18n.t('backorder.order')}</p>`
   const expiry = order.paymentMethod === 'on-delivery' ? 'order.unconfirmedText' : 'order.expiredText'
@@ -122,24 +132,29 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
 }
 
 /**
- * Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of
- * those.
+ * Returns the `rows` that lead from an order's total to its balance, and what is `due` to either side. There
+ * are none until money has moved.
  */
-function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
+export function listBalance(i18n: I18n, order: OrderRecord) {
   const { paid, refunded, credited, writtenOff, balance, offset } = getCashLedger(order)
-  if (paid === 0 && offset === 0 && sumCredits(order) === 0) return ''
-  const money = (amount: number): string => i18n.money(amount, order.currency)
-  const due = html`<p class="total">
-    ${i18n.t(balance > 0 ? 'pay.due' : 'pay.refundDue')} <strong>${money(Math.abs(balance))}</strong>
-  </p>`
-  const rows = factList('totals', [
-    credited !== 0 && [i18n.t('pay.credited'), `−${money(credited)}`],
-    paid !== 0 && [i18n.t('pay.paid'), money(paid)],
-    offset !== 0 && [i18n.t(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange'), money(Math.abs(offset))],
-    refunded !== 0 && [i18n.t('pay.refunded'), money(refunded)],
-    writtenOff !== 0 && [i18n.t('order.written-off'), money(writtenOff)],
-  ])
-  return html`${rows} ${balance === 0 ? '' : due}`
+  if (paid === 0 && offset === 0) return { rows: [], due: [] }
+  const row = (key: MessageKey, amount: number, sign = '') =>
+    amount === 0 ? [] : [{ label: i18n.t(key), value: sign + i18n.money(Math.abs(amount), order.currency) }]
+  const rows = [
+    ...row('order.cancelled', credited - sumCredits(order), '−'),
+    ...row('pay.paid', paid),
+    ...row(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange', offset),
+    ...row('pay.refunded', refunded),
+    ...row('order.written-off', writtenOff),
+  ]
+  return { rows, due: row(balance > 0 ? 'pay.due' : 'pay.refundDue', balance) }
+}
+
+function balanceHtml(i18n: I18n, order: OrderRecord): Html {
+  const { rows, due } = listBalance(i18n, order)
+  const facts = rows.map(({ label, value }): Fact => [label, value])
+  return html`${factList('totals', facts)}
+  ${due.map(({ label, value }) => html`<p class="total">${label} <strong>${value}</strong></p>`)}`
 }
 
 /** Names an entry. A payment, refund or credit has its amount, so that a part does not read as the whole. */
@@ -147,6 +162,38 @@ function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): str
   const label = i18n.t(`order.${nameEntry(order, entry)}`)
   const amount = entry.status === 'edited' ? undefined : (entry.amount ?? entry.credit?.total)
   return amount === undefined ? label : i18n.labeled(label, i18n.money(amount, order.currency))
+}
+
+/** Returns lines as text, such as `2 × Mug, 1 × Shirt`. */
+export function formatUnits(lines: OrderRecord['lines']): string {
+  return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
+}
+
+/** Names the units that the history entry at `index` has credited. */
+export function formatCredited(order: OrderRecord, index: number): string {
+  const { credit } = order.history[index]!
+  return credit ? formatUnits(pickLines(getOrderAtRevision(order, index + 1), credit.lines)) : ''
+}
+
+/** Returns the items that an order had before the history entry at `index`, and their total. */
+export function describeBefore(i18n: I18n, order: OrderRecord, index: number) {
+  const { lines, total } = getCurrent(getOrderAtRevision(order, index))
+  return { items: formatUnits(lines), total: i18n.money(total, order.currency) }
+}
+
+/** Describes what an entry has taken off the order, which its items no longer show. */
+function listGone(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string[] {
+  const { previous, credit, exchange, isReturn } = entry
+  const index = order.history.indexOf(entry)
+  if (previous !== undefined) return [i18n.t('order.before', describeBefore(i18n, order, index))]
+  if (credit === undefined) return []
+  // The items of an exchange may have yet to come back.
+  if (exchange !== undefined) return [formatCredited(order, index)]
+  const before = getOrderAtRevision(order, index)
+  const key = isOpenStatus(before.status) && !isReturn ? 'order.removed' : 'order.returned'
+  return pickLines(before, credit.lines).map(
+    ({ title, quantity }) => `${title} · ${i18n.t(key, { quantity: String(quantity) })}`,
+  )
 }
 
 /** Renders items or documents, each with a second line and its amount. */
@@ -164,36 +211,20 @@ export function lineList(
   </ul>`
 }
 
-/**
- * Returns for each line what follows its quantity and price: how many units were removed, and how many
- * returned.
- */
-export function describeCredited(i18n: I18n, order: OrderRecord): string[] {
-  if (sumCredits(order) === 0 || order.status === 'cancelled') return order.lines.map(() => '')
-  const kept = countFulfillable(order)
-  const credited = countReturned(order)
-  const remark = (key: 'order.removed' | 'order.returned', count: number): string =>
-    count === 0 ? '' : ` · ${i18n.t(key, { quantity: String(count) })}`
-  return order.lines.map(({ quantity }, line) => {
-    const removed = quantity - kept[line]!
-    return remark('order.removed', removed) + remark('order.returned', credited[line]! - removed)
-  })
-}
-
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
 function orderLines({ i18n, node }: AppContext, order: OrderRecord): Html | '' {
-  const { lines, total, currency } = withLineMetadata(order)
-  if (lines.length === 0) return ''
-  const remarks = describeCredited(i18n, order)
-  const rows = lines.map((line, index) => ({
+  if (order.lines.length === 0) return ''
+  const { currency } = order
+  const { lines, quote } = getCurrent(order)
+  const rows = lines.map((line) => ({
     photo: privateThumbnail(node.catalog.variant(line.variant)?.image),
     title: line.title,
     metadata: metadataHtml(line),
-    detail: `${describeLine(i18n, order, line)}${remarks[index]}`,
+    detail: describeLine(i18n, order, line),
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
-  return html`${lineList(rows)} ${totalsHtml(i18n, { ...getQuote(order), total }, currency)}
-  ${balanceHtml(i18n, order)}`
+  const items = rows.length === 0 ? html`<p class="muted">${i18n.t('order.noItems')}</p>` : lineList(rows)
+  return html`${items} ${totalsHtml(i18n, quote, currency)} ${balanceHtml(i18n, order)}`
 }
 
 /** Renders an order's status history. */
@@ -204,6 +235,8 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
     .filter(({ status, overshipped }) => status !== 'shipment-cancelled' || overshipped === undefined)
     // The credit of what was left to ship sends nothing.
     .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
+    // The balance has the sum of the offsets, which move back and forth.
+    .filter(({ exchange, by }) => exchange === undefined || by !== 'system')
     // A credit of nothing only says what an earlier one was for.
     .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
@@ -213,6 +246,7 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
           html`<li>
             ${describeEntry(i18n, order, entry)}
             <small><time datetime="${entry.at}">${i18n.time(entry.at)}</time></small>
+            ${listGone(i18n, order, entry).map((text) => html`<small class="subline">${text}</small>`)}
           </li>`,
       )}
     </ol>`
@@ -297,11 +331,18 @@ export function headline(shop: AppContext, order: OrderRecord): Html {
 }
 
 /** Names the other orders of exchanges, without links: the holder of this order's link can't open them. */
-function exchangesHtml(i18n: I18n, { exchangeFor, history }: OrderRecord): Html[] {
+function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
+  const { exchangeFor } = order
   const texts = [
-    ...(exchangeFor ? [i18n.t('order.replaces', { number: exchangeFor.number })] : []),
-    ...history.flatMap(({ exchange, credit }) =>
-      exchange && credit ? i18n.t('order.replacedBy', { number: exchange.number }) : [],
+    ...(exchangeFor
+      ? [
+          i18n.t(isCancelledExchange(order) ? 'order.replacesNothing' : 'order.replaces', {
+            number: exchangeFor.number,
+          }),
+        ]
+      : []),
+    ...listExchanges(order).flatMap(({ number, entry, isVoided }) =>
+      isVoided ? [] : i18n.t('order.replacedBy', { number, items: formatCredited(order, entry) }),
     ),
   ]
   return texts.map((text) => html`<p>${text}</p>`)

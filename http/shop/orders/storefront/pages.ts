@@ -2,11 +2,15 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
+import { getCurrent, getOrdered } from '../../../../node/shop/orders/ledger/current.ts'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { getDeadline, isByStaff, isUnpaid } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasParcel, isPickup } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  hasParcel,
+  isPickup,
+  needsConsentToCancel,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
@@ -100,13 +104,15 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
  * Renders the form that cancels an order. The shopper must first open a `<details>` element, as a
  * confirmation.
  */
-function cancelForm(i18n: I18n, { id, payment, packedAt }: OrderRecord): Html {
-  const isRequest = packedAt !== undefined
+function cancelForm(i18n: I18n, order: OrderRecord): Html {
+  const { id, payment, exchangeFor } = order
+  const isRequest = needsConsentToCancel(order)
+  const request = i18n.t(exchangeFor ? 'order.cancelExchange' : 'order.cancelPacked')
   const refund = payment === undefined ? '' : i18n.t('order.cancelPaid')
   return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
-      <p>${isRequest ? i18n.t('order.cancelPacked') : `${i18n.t('order.cancelAsk')} ${refund}`}</p>
+      <p>${isRequest ? request : `${i18n.t('order.cancelAsk')} ${refund}`}</p>
       <button class="secondary">${i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo')}</button>
     </form>
   </details>`
@@ -263,7 +269,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     i18n.day(order.createdAt),
     html`${statusBadge(i18n, order)}
     ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(i18n, order)}`,
-    order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
+    order.lines.length === 0 ? '' : i18n.money(getCurrent(order).total, order.currency),
   ])
   // A guest may have placed orders on another device.
   const lookup = () =>
@@ -303,7 +309,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
   const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
-  const { lines } = withLineMetadata(order)
+  const { lines } = getOrdered(order)
   const add = async (line: (typeof lines)[number]): Promise<boolean> => {
     const { variant, quantity, metadata } = line
     const change = { kind: 'add', variant, metadata, quantity: Math.min(quantity, quantityMax) } as const

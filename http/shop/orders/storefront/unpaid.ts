@@ -5,10 +5,11 @@
 
 import { html } from 'hono/html'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { isUnpaid } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { needsConsentToCancel } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
@@ -39,8 +40,7 @@ export function isResumable(order: OrderRecord): boolean {
     isPaymentProcessing !== true &&
     isUnpaid(order) &&
     !isInReview(order) &&
-    order.packedAt === undefined &&
-    !hasShipment(order)
+    !needsConsentToCancel(order)
   )
 }
 
@@ -62,7 +62,7 @@ function noticeHtml(
   const path = `/orders/${order.id}`
   const values = {
     number: html`<a href="${path}">${order.number}</a>`,
-    total: i18n.money(order.total, order.currency),
+    total: i18n.money(getCurrent(order).total, order.currency),
   }
   const isOnline = node.payments.getMethod(order) === 'online'
   return html`<div class="notice unpaid-order">
@@ -88,7 +88,8 @@ export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situa
   const soldOut = cart.items.filter(({ variant }) => stock.isSoldOut(variant))
   const lacking = new Set([...soldOut, ...shortages].map(({ variant }) => variant))
   if (!payments.hasProvider && lacking.size === 0 && !isLimited && codeOrder === undefined) return ''
-  const isHolding = ({ lines }: OrderRecord): boolean => lines.some(({ variant }) => lacking.has(variant))
+  const isHolding = (order: OrderRecord): boolean =>
+    getCurrent(order).lines.some(({ variant }) => lacking.has(variant))
   const unpaid = await listUnpaidOrders(shop, cart)
   const blocking = unpaid.filter((order) => isLimited || order.id === codeOrder || isHolding(order))
   const orders = new Set([...blocking, ...unpaid.filter((order) => payments.getMethod(order) === 'online')])

@@ -1,4 +1,6 @@
 import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
+import { sumCredits } from '../ledger/ledger.ts'
+import type { HistoryEntry } from '../order.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 
@@ -9,7 +11,8 @@ const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
 /** Most orders have an invoice as their latest document, which spares reading their JSON. */
-const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total
+const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total,
+    iif(instr(json, '"credit":'), json -> '$.history', '[]') AS history
   FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
     WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id
@@ -23,10 +26,14 @@ function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Bal
   const found: Balances['uninvoiced'] = { orders: 0, amount: 0, first: [] }
   for (let start = from; start < to;) {
     const end = reader.one<{ at: string }>(stepEndSql, start, to)?.at ?? to
-    const rows = reader.all<(typeof found.first)[number] & { total: number }>(uninvoicedSql, start, end)
-    for (const { total, ...order } of rows) {
+    const rows = reader.all<(typeof found.first)[number] & { total: number; history: string }>(
+      uninvoicedSql,
+      start,
+      end,
+    )
+    for (const { total, history, ...order } of rows) {
       found.orders += 1
-      found.amount += total
+      found.amount += total - sumCredits({ history: JSON.parse(history) as HistoryEntry[] })
       if (found.first.length < namedOrdersMax) found.first.push(order)
     }
     start = end

@@ -7,9 +7,9 @@ import { failed, succeeded } from '../../../core/module.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../../util/ids.ts'
 import { withValues } from '../../../util/message.ts'
-import { listExchanges, listRelated, planOffsets, sumHeld } from '../ledger/exchanges.ts'
+import { listExchanges, listRelated, planOffsets, sumHeld, withVersions } from '../ledger/exchanges.ts'
 import { isInReview, withHold } from '../ledger/holds.ts'
-import { countDocuments, issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
+import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
@@ -32,13 +32,21 @@ import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../order.
 import type { OrderRows } from '../orders-table.ts'
 import { findAccess } from '../owner.ts'
 import { insert, isErased, reportChange } from '../placing/apply.ts'
-import { isReadyToComplete } from '../shipments/fulfillment.ts'
+import { isReadyToComplete, needsConsentToCancel } from '../shipments/fulfillment.ts'
 import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
+import {
+  checkCodeAmount,
+  checkCreditVoid,
+  planFurtherVoids,
+  restoreCredited,
+  toVoided,
+  type CreditVoid,
+} from './credit-voids.ts'
 import type { Plan, TransitionBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
-import { findReissueProblem, reissueIfPaid, reissueInvoice } from './reissue.ts'
-import { checkCustomer, checkLimits, checkReopening, reopen, restartDeadline } from './reopening.ts'
+import { reissueIfPaid } from './reissue.ts'
+import { checkCustomer, checkReopening, reopen, restartDeadline } from './reopening.ts'
 
 /** The result of a command that changes an order. */
 export type Changed = ApplyOutcome<OrderRecord>
@@ -105,7 +113,7 @@ function recordChange(
   given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const changed = withMarks(given)
+  const changed = withInvoicedRevision(tables, withMarks(given))
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isRevived = isSale(status) && !isSale(before.status)
@@ -138,8 +146,16 @@ export function storeChange(
   return kept
 }
 
-/** Brings the offsets between an order and those that share its balance up to date. */
-export function settleExchanges(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
+/**
+ * Brings the offsets between an order and those that share its balance up to date.
+ * @param expected Versions of orders that are about to be stored, and count instead of the stored ones.
+ */
+export function settleExchanges(
+  tables: OrderRows,
+  order: OrderRecord,
+  position: EntryPosition,
+  expected: readonly OrderRecord[] = [],
+): void {
   if (order.exchangeFor === undefined && listExchanges(order).length === 0) return
   const read = (id: OrderId): OrderRecord => tables.orders.get(id)!
   const append = (id: OrderId, amount: number, other: OrderId): void => {
@@ -153,7 +169,8 @@ export function settleExchanges(tables: OrderRows, order: OrderRecord, position:
     }
     storeChange(tables, before, withHistory(before, [...before.history, entry]), position)
   }
-  for (const { exchange, amount } of planOffsets(read, read(order.id))) {
+  const readExpected = withVersions(read, expected)
+  for (const { exchange, amount } of planOffsets(readExpected, readExpected(order.id))) {
     const first = read(exchange).exchangeFor!.order
     append(first, -amount, exchange)
     append(exchange, amount, first)
@@ -259,7 +276,7 @@ function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null 
   return isDone ? toOutcome(order, null) : null
 }
 
-/** Holds an order that is being packed, because its parcel may have left. Staff then cancel it or ship it. */
+/** Holds an order that its shopper wants to cancel. Staff then cancel it or ship it. */
 function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogIndex): Changed {
   const after = withHold(before, 'cancellation-requested', true)
   if (after !== before) tables.orders.update(after, index, 'cancellation-requested')
@@ -309,44 +326,44 @@ function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
   return voids !== undefined && history[voids]!.credit !== undefined
 }
 
-/** Returns why an order's customer, documents, stock or code don't allow voiding a credit, or null. */
-function checkCreditVoid(
+/** Returns why the rest of the shop does not allow a planned transition and its further voids, or null. */
+function checkTransition(
   tables: OrderRows,
-  before: OrderRecord,
-  { ignoreLimits }: TransitionBody,
+  order: OrderRecord,
+  change: TransitionBody,
   plan: Plan,
+  further: readonly CreditVoid[],
 ): Rejection | null {
-  const after = withHistory(before, [...before.history, { status: 'voided', at: '', by: 'admin', ...plan }])
-  const [invoice] = listDocuments(tables, before)
-  const problem = invoice === undefined ? null : findReissueProblem(tables, after, invoice)
-  if (problem !== null) return { problem }
-  if (!isOpenStatus(after.status)) return null
-  const rejection = isOpenStatus(before.status) ? null : checkCustomer(tables, before)
-  return rejection ?? (ignoreLimits === true ? null : checkLimits(tables, before, after))
+  const { to, ignoreLimits = false } = change
+  const voids = voidsCredit(order, plan) ? [{ order, plan }, ...further] : further
+  if (to !== 'reopened' && voids.length === 0) return checkHeld(tables, order, change, plan)
+  const versions = voids.map(toVoided)
+  if (to === 'reopened' || to === 'cancelled')
+    versions.push(withHistory(order, [...order.history, createEntry(to, change, 0)]))
+  const rejection =
+    to === 'reopened'
+      ? checkReopening(tables, order, versions[0]!, ignoreLimits)
+      : voids.map((one) => checkCreditVoid(tables, one, ignoreLimits)).find(Boolean)
+  return rejection ?? (ignoreLimits ? null : checkCodeAmount(tables, versions))
 }
 
-/** Returns an order whose credit was just voided, with documents that no longer count it. */
-function restoreCredited(
-  tables: OrderRows,
-  before: OrderRecord,
-  after: OrderRecord,
-  position: EntryPosition,
-): OrderRecord {
-  if (!isSale(before.status)) return restartDeadline(tables, reopen(tables, before, after), position.atMs)
-  if (listDocuments(tables, before).length > 0) return reissueInvoice(tables, after, position)
-  const withheldDocuments = after.withheldDocuments?.filter((one) => one < countDocuments(after))
-  return { ...after, ...omitUndefined({ withheldDocuments }) }
+/** Moves the offsets ahead of a void, so that its invoice and its e-mail ask for the right amount. */
+function settleBeforeVoid(tables: OrderRows, id: OrderId, plan: Plan, position: EntryPosition): OrderRecord {
+  const order = tables.orders.get(id)!
+  settleExchanges(tables, order, position, [toVoided({ order, plan })])
+  return tables.orders.get(id)!
 }
 
 /** Appends the entry of a planned transition, and stores what belongs to its kind. */
 function commitTransition(
   tables: OrderRows,
-  before: OrderRecord,
+  order: OrderRecord,
   change: TransitionBody,
   plan: Plan,
   position: EntryPosition,
 ): Changed {
   const { to, reference, restock } = change
+  const before = to === 'voided' ? settleBeforeVoid(tables, order.id, plan, position) : order
   // A change that is named otherwise than its entry has that name in its plan.
   const status = plan.status ?? (to as HistoryEntry['status'])
   const entry = {
@@ -385,17 +402,17 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const reopened = reopensToShip(tables, change, before) ? toReopened(before, change, position.atMs) : null
   const plan = planTransition(change, reopened ?? before)
   if ('problem' in plan) return reject(plan, before)
-  if (user !== undefined && before.packedAt !== undefined)
+  if (user !== undefined && needsConsentToCancel(before))
     return requestCancellation(tables, before, position.index)
-  const rejection =
-    to === 'reopened'
-      ? checkReopening(tables, before, toReopened(before, change, position.atMs), change.ignoreLimits)
-      : voidsCredit(before, plan)
-        ? checkCreditVoid(tables, before, change, plan)
-        : checkHeld(tables, before, change, plan)
+  const further = planFurtherVoids(tables, before, plan)
+  if ('problem' in further) return reject(further, before)
+  const rejection = checkTransition(tables, before, change, plan, further)
   if (rejection !== null) return reject(rejection, before)
   const current = reopened && recordChange(tables, before, reopen(tables, before, reopened), position)
-  return commitTransition(tables, current ?? before, change, plan, position)
+  const outcome = commitTransition(tables, current ?? before, change, plan, position)
+  for (const { order, plan: voiding } of further)
+    commitTransition(tables, order, { order: order.id, to: 'voided', by: change.by }, voiding, position)
+  return outcome
 }
 
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */
@@ -429,8 +446,9 @@ export function applyInvoice(
   if (listDocuments(tables, order).length === 0) {
     if (tables.calendar().isDoubted)
       return failed('conflict', 'invoices are on hold, because the servers’ clocks have jumped')
-    const { withheldDocuments, ...rest } = order
-    if (withheldDocuments !== undefined) tables.orders.rewrite(rest, index)
+    const { withheldDocuments, ...released } = order
+    const rest = withInvoicedRevision(tables, released)
+    if (withheldDocuments !== undefined || rest !== released) tables.orders.rewrite(rest, index)
     issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
     completeErasure(tables, rest, index)
   }

@@ -103,6 +103,8 @@ export const transitionBody = z.object({
   ignoreLimits: z.boolean().optional(),
   /** For `shipment-cancelled`: only the overshipped units are back, and the rest of the shipment stands. */
   onlyOvershipped: z.boolean().optional(),
+  /** For `cancelled`, of an exchange: the customer keeps the items that were to come back. */
+  voidsReturn: z.boolean().optional(),
   /** For `refund-voided`: the customer is still owed the money. */
   keepsCredit: z.boolean().optional(),
   /** For `voided`: the index of the history entry with the credit or the write-off. */
@@ -125,6 +127,7 @@ export type Plan = Partial<
     | 'shipment'
     | 'isChargeback'
     | 'voids'
+    | 'voidsReturn'
     | 'isUnshipping'
   >
 >

@@ -7,7 +7,7 @@ import type { OrderId } from '../../../util/ids.ts'
 import { nested, withValues, type Message } from '../../../util/message.ts'
 import { computeReversal } from '../../invoices/reversal.ts'
 import { isInReview } from '../ledger/holds.ts'
-import { issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
+import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
 import { isSale } from '../ledger/ledger.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -30,8 +30,8 @@ export function findReissueProblem(tables: OrderRows, order: OrderRecord, number
 }
 
 /**
- * Credits what is left of an order's invoice, and issues the invoice and its credit notes again, from the
- * order and the settings as they are now. Stores and returns the order.
+ * Credits what is left of an order's invoice, and issues one new invoice, from the order and the settings
+ * as they are now. Stores and returns the order.
  */
 export function reissueInvoice(
   tables: OrderRows,
@@ -42,7 +42,14 @@ export function reissueInvoice(
   const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
-  const { number, payment: _payment, due: _due, replaces: _replaces, ...content } = invoice!
+  const {
+    number,
+    payment: _payment,
+    due: _due,
+    replaces: _replaces,
+    amountPaid: _paid,
+    ...content
+  } = invoice!
   invoices.issue({
     ...content,
     ...computeReversal(invoice!, creditNotes),
@@ -53,7 +60,10 @@ export function reissueInvoice(
     timeZone,
     email: order.contact?.email ?? null,
   })
-  const after = { ...order, voidedDocuments: invoices.listNumbers(order.id).length }
+  const after = withInvoicedRevision(tables, {
+    ...order,
+    voidedDocuments: invoices.listNumbers(order.id).length,
+  })
   tables.orders.rewrite(after, index)
   issueDocuments(
     tables,

@@ -88,9 +88,11 @@ export function restartDeadline(
   atMs: number,
 ): OrderRecord {
   const { id, paymentMethod, total, isPaymentProcessing } = order
-  if (!canExpire(order)) return order
+  // Only staff can end an exchange, because they know whether its items have come back.
+  if (!canExpire(order) || order.exchangeFor !== undefined) return order
   // A link to pay that arrives by e-mail needs as much time as a transfer.
-  const method = paymentMethod === 'online' && isByStaff(order) ? 'bank-transfer' : paymentMethod
+  const isMailed = isByStaff(order) || order.history.some((entry) => entry.paymentMethod !== undefined)
+  const method = paymentMethod === 'online' && isMailed ? 'bank-transfer' : paymentMethod
   const deadline =
     confirmBy === undefined
       ? startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)

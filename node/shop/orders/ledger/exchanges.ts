@@ -6,7 +6,7 @@
 
 import type { OrderId } from '../../../util/ids.ts'
 import type { OrderRecord } from '../order.ts'
-import { getCashLedger, getExpectedLedger, sumOffset } from './ledger.ts'
+import { canReopen, getCashLedger, getExpectedLedger, sumOffset } from './ledger.ts'
 
 /** The most orders that share a balance. */
 export const relatedOrdersMax = 50
@@ -17,11 +17,21 @@ export type ReadOrder = (id: OrderId) => OrderRecord
 /** By how much the offset of an exchange must grow. Below 0, it must shrink. */
 export type OffsetChange = { readonly exchange: OrderId; readonly amount: number }
 
-/** Returns the exchanges for an order's items, oldest first, each with the value of what came back for it. */
-export function listExchanges({ history }: OrderRecord): { order: OrderId; number: string; value: number }[] {
-  return history.flatMap(({ exchange, credit }) =>
-    exchange && credit ? { ...exchange, value: credit.total } : [],
-  )
+/**
+ * Returns the exchanges for an order's items, oldest first. Each has the index of the history `entry` with its
+ * return, and the `value` of that, which is 0 once it is voided.
+ */
+export function listExchanges({ history }: OrderRecord) {
+  return history.flatMap(({ exchange, credit }, entry) => {
+    if (exchange === undefined || credit === undefined) return []
+    const isVoided = history.some(({ voids }) => voids === entry)
+    return { ...exchange, entry, isVoided, value: isVoided ? 0 : credit.total }
+  })
+}
+
+/** Returns a reader that has these versions of some orders. */
+export function withVersions(read: ReadOrder, versions: readonly OrderRecord[]): ReadOrder {
+  return (id) => versions.findLast((order) => order.id === id) ?? read(id)
 }
 
 function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
@@ -83,4 +93,9 @@ export function isOnlyOffset(order: OrderRecord): boolean {
     refunds.length > 0 &&
     refunds.every(({ exchange }) => exchange)
   )
+}
+
+/** Returns whether an order is a canceled exchange, which is `refunded` once its offset has gone back. */
+export function isCancelledExchange(order: OrderRecord): boolean {
+  return order.exchangeFor !== undefined && canReopen(order)
 }

@@ -3,27 +3,62 @@
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../../invoices/invoice.ts'
-import { computeCredit, computeRemainder, requestAll, type Credit } from '../../quotes/credits.ts'
+import type { Credit } from '../../quotes/credits.ts'
 import { sum } from '../../quotes/rounding.ts'
 import { paymentTermDaysDefault, type Seller } from '../../quotes/seller.ts'
+import { getAdjustment } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { getInstructions, paymentSetting } from '../payment-methods.ts'
 import { needsDelivery } from '../shipments/fulfillment.ts'
 import { findShippedAt, listShipments } from '../shipments/shipments.ts'
-import { getAmountDue, getDeadline, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
+import { deductCredits, getCurrent, type CurrentItems } from './current.ts'
+import {
+  getAmountDue,
+  getDeadline,
+  getLedger,
+  getQuote,
+  isSale,
+  isUnpaid,
+  listCredits,
+  listStoredCredits,
+} from './ledger.ts'
 
 type Amounts = Pick<
   InvoiceDraft,
   'pricesIncludeTax' | 'lines' | 'discountCode' | 'shipping' | 'fee' | 'adjustment' | 'taxes' | 'total'
 >
 
-/**
- * Describes a part of an order. The part that is the whole order has the same shape as a credit for
- * everything.
- */
-function toAmounts(order: OrderRecord, part: Credit): Amounts {
-  const { pricesIncludeTax, discountCode, shippingMethod, shipping, lines: priced } = getQuote(order)
+/** Describes what an invoice bills. */
+function toInvoiceAmounts({ lines, quote, total }: CurrentItems): Amounts {
+  const { pricesIncludeTax, shippingMethod, shipping: shares, taxes } = quote
+  const price = sum(shares.map(({ amount }) => amount))
+  // An invoice has one row for all that is off its lines, which must not pass for the value of the code.
+  const isReduced = quote.lines.some(({ reduction = 0 }) => reduction > 0)
+  return {
+    pricesIncludeTax,
+    lines: lines.map(({ title, sku, quantity, unitPrice }, index) => {
+      const { amount, discount, rate } = quote.lines[index]!
+      return { title, sku, quantity, unitPrice, amount: amount - discount, rate }
+    }),
+    discountCode: isReduced ? null : ((quote.discountCode ?? quote.inheritedCode)?.code ?? null),
+    shipping: shares.length === 0 ? null : { name: shippingMethod?.name ?? '', amount: price, shares },
+    adjustment: getAdjustment(quote),
+    taxes,
+    total,
+  }
+}
+
+/** Describes what a credit note gives back. */
+function toCreditAmounts(order: OrderRecord, part: Credit): Amounts {
+  const {
+    pricesIncludeTax,
+    discountCode,
+    inheritedCode,
+    shippingMethod,
+    shipping,
+    lines: priced,
+  } = getQuote(order)
   const lines = part.lines.map(({ line, quantity, amount }) => {
     const { title, sku, unitPrice } = order.lines[line]!
     return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
@@ -33,7 +68,7 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
   return {
     pricesIncludeTax,
     lines,
-    discountCode: discountCode?.code ?? null,
+    discountCode: (discountCode ?? inheritedCode)?.code ?? null,
     shipping:
       part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, shares },
     ...(part.fee === undefined ? {} : { fee: part.fee }),
@@ -94,17 +129,38 @@ function toTaxFacts(
 
 function findPaidAt(order: OrderRecord): string | null {
   if (getLedger(order).balance > 0) return null
-  return order.history.findLast(({ status }) => status === 'paid')?.at ?? null
+  // Money that comes back from an exchange was paid earlier.
+  const payments = order.history.filter(({ status }) => status === 'paid')
+  return (payments.findLast(({ exchange }) => exchange === undefined) ?? payments.at(-1))?.at ?? null
 }
 
-/** Returns what each document of an order is about: first all of it, and then each credit. */
-function listParts(order: OrderRecord): Credit[] {
-  const quote = getQuote(order)
-  const whole = computeRemainder(quote, [])
+function toAmountPaid(order: OrderRecord, total: number): Pick<InvoiceDraft, 'amountPaid'> {
+  const { paid, refunded, credited } = getLedger(order)
+  const amountPaid = paid - refunded
+  return amountPaid > 0 && amountPaid !== total && total === order.total - credited ? { amountPaid } : {}
+}
+
+/** Returns what each document of an order is about: first its invoice, and then each later credit. */
+function listParts(order: OrderRecord): Amounts[] {
+  const credits = listCredits(order)
+  const deducted = credits.splice(0, listStoredCredits(order, order.invoicedRevision ?? 0).length)
+  const noted = credits.filter(({ taxes }) => taxes.some(({ net, tax }) => net !== 0 || tax !== 0))
   return [
-    computeCredit(quote, whole, requestAll(whole)),
-    ...listCredits(order).filter(({ taxes }) => taxes.some(({ net, tax }) => net !== 0 || tax !== 0)),
+    toInvoiceAmounts(deductCredits(order, deducted)),
+    ...noted.map((one) => toCreditAmounts(order, one)),
   ]
+}
+
+/**
+ * Returns an order whose invoice, if it has none yet, will bill it as it is now. The credit that leaves
+ * nothing of an order always gets a credit note, so that no invoice is empty.
+ */
+export function withInvoicedRevision(tables: OrderRows, order: OrderRecord): OrderRecord {
+  if (listStoredCredits(order).length === 0 || !isSale(order.status)) return order
+  const isInvoiced = order.withheldDocuments !== undefined || listDocuments(tables, order).length > 0
+  const { lines, total } = getCurrent(order)
+  const isEmpty = total === 0 && (order.total > 0 || lines.length === 0)
+  return isInvoiced || isEmpty ? order : { ...order, invoicedRevision: order.history.length }
 }
 
 /** Returns how many documents an order needs: its invoice, and its credit notes. */
@@ -176,7 +232,8 @@ export function issueDocuments(
       ...toTaxFacts(order, invoice, settings.country),
       ...toBuyer(order, invoice),
       currency: order.currency,
-      ...toAmounts(order, part),
+      ...(corrects === null && toAmountPaid(order, part.total)),
+      ...part,
     })
     numbers.push(number)
   }

@@ -212,9 +212,18 @@ export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | nu
   return isNew && status !== entry.status && (status === 'cancelled' || status === 'paid') ? status : null
 }
 
-/** Returns the sum of the credits that an order's history stores, which a cancellation's is not. */
+/**
+ * Returns the credits that an order's history stores, which a cancellation's is not.
+ * @param revision Limits them to those in this many entries.
+ */
+export function listStoredCredits({ history }: Pick<OrderRecord, 'history'>, revision?: number): Credit[] {
+  const entries = omitVoided(history).slice(findFirstCurrent(history), revision)
+  return entries.flatMap(({ credit }) => credit ?? [])
+}
+
+/** Returns the sum of an order's stored credits. */
 export function sumCredits(order: Pick<OrderRecord, 'history'>): number {
-  return sum(listCurrentEntries(order).map(({ credit }) => credit?.total ?? 0))
+  return sum(listStoredCredits(order).map(({ total }) => total))
 }
 
 /** Returns what was paid, refunded and credited, and what is owed. */
@@ -272,7 +281,7 @@ export function sumOffset({ exchangeFor, history }: OrderRecord): number {
 
 /** Returns whether an order is `refunded` only because its money has paid for an exchange. */
 export function isExchanged({ status, history }: OrderRecord): boolean {
-  const last = history.findLast((entry) => entry.status === 'refunded')
+  const last = omitVoided(history).findLast((entry) => entry.status === 'refunded')
   return status === 'refunded' && last?.exchange !== undefined && last.credit !== undefined
 }
 

@@ -265,6 +265,11 @@ function planWriteOff(order: OrderRecord): Plan | Rejection {
   return balance > 0 ? { amount: balance } : { problem: 'nothing is due for the order' }
 }
 
+function planCancellation({ voidsReturn }: OrderChange, { exchangeFor }: OrderRecord): Plan | Rejection {
+  if (voidsReturn !== true) return {}
+  return exchangeFor ? { voidsReturn } : { problem: 'the order is no exchange', path: 'voidsReturn' }
+}
+
 function planReopening(order: OrderRecord): Plan | Rejection {
   const entry = { status: 'reopened', at: '', by: 'admin' } as const
   const { status } = getLedger({ ...order, history: [...order.history, entry] })
@@ -331,7 +336,7 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
   if (!hasRoom(change, order))
     return { problem: withValues('an order has at most {count} changes', { count: changesMax }) }
-  if (to === 'cancelled') return {}
+  if (to === 'cancelled') return planCancellation(change, order)
   if (to === 'reopened') return planReopening(order)
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)

@@ -18,13 +18,17 @@ import {
 } from './ledger.ts'
 import { listVoidable } from './references.ts'
 
+/** Returns whether an entry has credited less because of earlier credits. */
+function isShortened({ credit }: HistoryEntry): boolean {
+  return credit?.unassigned?.some(({ net, tax }) => net + tax < 0) ?? false
+}
+
 /** Returns whether a later entry would have been another one without this credit. */
 function dependsOn({ status, credit }: HistoryEntry, { lines, shipping }: Credit): boolean {
   if (status === 'edited') return true
   if (credit === undefined) return false
-  const isShortened = credit.unassigned?.some(({ net, tax }) => net + tax < 0) ?? false
   const sharesLine = credit.lines.some(({ line }) => lines.some((one) => one.line === line))
-  return isShortened || sharesLine || (credit.shipping !== null && shipping !== null)
+  return sharesLine || (credit.shipping !== null && shipping !== null)
 }
 
 /** Plans that the credit or the write-off of the history entry at `index` no longer counts. */
@@ -33,7 +37,7 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   const { writtenOff, refunding } = getLedger(order)
   if (entry?.status === 'written-off' && writtenOff > 0) return { voids: index }
   const { credit, status, exchange } = entry ?? {}
-  if (credit === undefined || status === 'edited' || exchange !== undefined)
+  if (credit === undefined || status === 'edited')
     return { problem: 'this entry is no credit or write-off that can be voided' }
   if (refunding > 0) return { problem: 'a refund of the order is still in progress' }
   const apply = (plan: Plan): OrderRecord => {
@@ -47,7 +51,9 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   )
   const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
   const voided = apply(plan)
-  if (!isSale(voided.status) || later.some((one) => dependsOn(one, credit)))
+  // Items that never came back are worth what they were, whatever has become of the others.
+  const isNeeded = later.some((one) => isShortened(one) || (!exchange && dependsOn(one, credit)))
+  if (!isSale(voided.status) || isNeeded)
     return { problem: 'a later change of the order builds on this credit' }
   const earlier = countUnshipped(order)
   const overshipped = countOvershipped(order)

@@ -116,3 +116,11 @@ export function getAmountToCollect(order: OrderRecord, shipment?: number): numbe
   const isFirst = listShipments(order)[0]?.number === shipment
   return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
 }
+
+/**
+ * Returns whether a shopper can only ask to cancel an order, because they may have goods for its money: a
+ * parcel that has left, or the items that it replaces.
+ */
+export function needsConsentToCancel(order: OrderRecord): boolean {
+  return order.packedAt !== undefined || order.exchangeFor !== undefined || listShipments(order).length > 0
+}

@@ -74,6 +74,7 @@ test('the log opens after every kind of command that it records, and names who s
     'order.create': { id: orderId(1), draft, hash: 'a', by },
     'order.edit': { draft: { ...draft, edit: { order: id } }, hash: 'b', by },
     'order.request-payment': { order: id },
+    'order.set-payment-method': { order: id, paymentMethod: 'on-delivery', by },
     'order.correct': { order: id, contact: { ...contact, name: 'Ada King' } },
     'order.update-metadata': { order: id, metadata: { erp: '1' } },
     'order.invoice': { order: id, shopName: 'Loom' },

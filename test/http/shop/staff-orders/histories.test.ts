@@ -3,11 +3,15 @@
  * must cope.
  */
 
+import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/features.ts'
+import { getLedger, isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import type { Sku } from '../../../../node/util/ids.ts'
+import { putCode } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
 import { cases, seed } from '../../../harness/settings.ts'
 import { drawDraft, drawEdit, drawExchange } from '../../../sim/clients/drafts.ts'
@@ -16,21 +20,37 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
 
-test('the pages, e-mails and exports of orders with random histories have no gaps', async () => {
+const toPlain = (page: string): string => page.replaceAll(/(<[^>]+>|\s)+/g, ' ')
+const toCents = (text: string): number => Number(text.replace('−', '-').replaceAll(/[$,.]/g, ''))
+
+/** Returns the total in a text, after checking that its items, and the rows below them, add up to it. */
+function readTotal(text: string): number | null {
+  const [, items = '', rows = '', total] = /^(.*?) Subtotal:? (.*?) Total:? (\S+)/.exec(text) ?? []
+  if (total === undefined) return null
+  const amounts = rows.match(/−?\$[\d,.]+/g)!.map(toCents)
+  const lines = [...items.matchAll(/(\d+) × (\$[\d,.]+)/g)]
+  expect(sum(lines.map(([, units, price]) => Number(units) * toCents(price!))), text).toBe(amounts[0])
+  expect(sum(amounts), text).toBe(toCents(total))
+  return toCents(total)
+}
+
+test('the pages, e-mails and exports of orders with random histories add up, and have no gaps', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders, feed } = app.node
   const admin = await AdminClient.at(app)
   const random = seededRandom(seed)
   const variants = ['LAMP', 'SHIRT-S'].map((sku) => catalog.variantsBySku(sku as Sku, 1)[0]!.id)
-  const range = { variants, codes: [] }
+  const range = { variants, codes: ['TEN'] }
+  await putCode(app.node, 'TEN')
   const texts: string[] = []
-  const show = async (path: string): Promise<void> => {
+  const show = async (path: string): Promise<string> => {
     const { status, text } = await (path.startsWith('/api')
       ? fetchFrom(app, path, { headers: asAdmin })
       : admin.get(path))
     // The order may not allow an edit or an exchange.
     expect(`${status} ${path}`).toMatch(/^(200|303|409) /)
     texts.push(text)
+    return text
   }
   const change = (order: OrderRecord, key: string): Promise<OrderRecord> => {
     const { id, history, status, lines } = order
@@ -59,7 +79,19 @@ test('the pages, e-mails and exports of orders with random histories have no gap
   }
   for (const { id } of (await orders.list({ limit: 200 })).items)
     for (const page of ['', '/refund', '/edit', '/exchange']) await show(`/admin/orders/${id}${page}`)
-  await show('/api/admin/orders/export?format=csv')
+  const csv = await show('/api/admin/orders/export?format=csv')
+  const rows = parse<Record<string, string>>(csv, { columns: true, bom: true })
+  const sales = (await orders.list({ limit: 200 })).items.filter(({ status }) => isSale(status))
+  for (const order of sales) {
+    const owed = order.total - getLedger(order).credited
+    expect(readTotal(toPlain(await show(`/admin/orders/${order.id}`))) ?? 0).toBe(owed)
+    const own = rows.filter((row) => row['Id'] === order.id)
+    const read = (name: string): number => toCents(own[0]![name]!)
+    const goods = sum(own.map((row) => toCents(row['Line total']!) - toCents(row['Line discount']!)))
+    expect(goods + read('Shipping') + read('Adjustment') + read('Tax')).toBe(read('Total'))
+    expect(read('Total') - read('Credited')).toBe(owed)
+  }
+  const staffTexts = texts.length
   await show('/api/admin/events?limit=100')
   for (let after: number | null = null, isEnd = false; !isEnd;) {
     const page = await feed.read({ after, types: featureParts.mailedEvents.customer, limit: 100 })
@@ -70,6 +102,8 @@ test('the pages, e-mails and exports of orders with random histories have no gap
     ({ text }) => /shop\.example(\/orders\/\S+)/.exec(text)?.[1] ?? [],
   )
   for (const link of new Set(links)) await show(link)
+  const totals = texts.slice(staffTexts).flatMap((text) => readTotal(toPlain(text)) ?? [])
+  expect(totals.length).toBeGreaterThan(sales.length)
   expect(links.length).toBeGreaterThan(0)
   expect(texts.filter((text) => /undefined|NaN/.test(text))).toEqual([])
 })

@@ -2,7 +2,8 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import type { OrderId } from '../../../../node/util/ids.ts'
+import { toOrder } from '../../../../http/ops/extensions/shop.ts'
+import type { OrderId, Sku } from '../../../../node/util/ids.ts'
 import { configure } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, followLink, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { ada } from '../../../fixtures/shopper.ts'
@@ -98,7 +99,7 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   expect(refund).not.toContain('$88.00')
   const { pathname, search } = new URL(/http\S+\?token=\S+/.exec(refund)![0])
   const page = (await followLink(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
-  expect(page).toMatch(/order S-000002\..* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
+  expect(page).toMatch(/order S-000002: 1 × .* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
 })
 
 test('the form needs an address only for a parcel, confirms the shown total, and orders once', async () => {
@@ -166,4 +167,48 @@ test('the form finds a customer, and an exchange marks the only item as returned
   const { text } = await clerk.get(`/admin/orders/${id}/exchange`)
   expect(readFormFields(text, 'draft')['returned-0']).toBe('1')
   expect(text).toContain('class="thumb"')
+})
+
+test('the forms change a size, its text and the payment method, and undo an exchange', async () => {
+  const app = await mailingShop()
+  const { orders, catalog } = app.node
+  const body = { lines: [{ sku: 'SHIRT-S', quantity: 1, metadata: { Print: 'ADA 7' } }], contact }
+  const id = String((await call(app, '', body, { 'Idempotency-Key': 'a' })).json['id']) as OrderId
+  const read = async () => (await orders.get(id)).order
+  await orders.pack([await read()])
+  const clerk = await AdminClient.at(app)
+  const path = `/admin/orders/${id}`
+  const shown = readFormFields((await clerk.get(`${path}/edit`)).text, 'draft')
+  expect(shown['text0_0-0']).toBe('ADA 7')
+  const variant = catalog.variantsBySku('SHIRT-M' as Sku, 1)[0]!.id
+  const form = { ...shown, 'variant-0': variant, 'text0_0-0': 'ADA 8', ignorePacking: 'true' }
+  const confirm = /name="confirm" value="(\d+)"/.exec((await clerk.post(`${path}/edit`, form)).text)![1]!
+  await clerk.post(`${path}/edit`, { ...form, confirm })
+  const total = Number(confirm)
+  expect(toOrder(await read())).toMatchObject({ lines: [{ sku: 'SHIRT-M' }], total, balance: total })
+  expect((await clerk.get('/admin/orders?sort=newest')).text).toContain(`$${(total / 100).toFixed(2)}`)
+
+  const { revision = '' } = readFormFields((await clerk.get(path)).text, 'cancelled')
+  await clerk.post(`${path}/payment-method`, { revision, paymentMethod: 'on-delivery' })
+  expect((await readMails(app)).at(-1)!.text).toMatch(/when you receive[^]*ADA 8/)
+  const setMethod = (paymentMethod: string) =>
+    call(app, `/${id}/payment-method`, { paymentMethod }, {}, { method: 'PUT' })
+  expect((await setMethod('online')).status).toBe(409)
+  expect((await setMethod('bank-transfer')).json['current']).toMatchObject({
+    lines: [{ line: 1 }],
+    total: usd(total),
+  })
+
+  await orders.change(id, { to: 'paid', reference: 'a' })
+  const { user } = await orders.change(id, { to: 'shipped' })
+  const exchange = { returns: [{ line: 1, quantity: 1 }], lines: [{ sku: 'SHIRT-M', quantity: 1 }] }
+  const second = String(
+    (await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'b' })).json['id'],
+  )
+  expect((await orders.cancel(user, second as OrderId)).holds).toEqual(['cancellation-requested'])
+  const cancellation = readFormFields((await clerk.get(`/admin/orders/${second}`)).text, 'cancelled')
+  expect(cancellation).toHaveProperty('voidsReturn')
+  await clerk.post(`/admin/orders/${second}`, { ...cancellation, voidsReturn: 'true' })
+  expect(toOrder(await read())).toMatchObject({ lines: [{ sku: 'SHIRT-M' }], total, balance: 0 })
+  expect((await readMails(app)).map(({ text }) => text).join()).not.toContain('a refund')
 })

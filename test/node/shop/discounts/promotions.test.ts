@@ -116,6 +116,27 @@ describe('a limited code', () => {
     expect(shop.buy(['mug'], { discountCode }).refusal).toBe('no-eligible-items')
   })
 
+  test('covers only the variants in a collection’s price range, also in an edit', () => {
+    const shop = new PromotingShop()
+    shop.collect('cheap', { filter: { ...anyProduct, maxPrice: 4_000 } })
+    shop.put('X', { collections: ['cheap'] })
+    expect(shop.buy(['XL'], { discountCode }).refusal).toBe('no-eligible-items')
+    const { id, discounts } = shop.buy(['S', 'XL'], { discountCode })
+    expect(discounts).toEqual([2_000, 0])
+    shop.edit(id, { XL: 2 })
+    expect(shop.get(id).quote!.discount).toBe(0)
+  })
+
+  test('is not used if it would cost the free shipping', () => {
+    const shop = new PromotingShop({
+      shippingRates: [shippingRate('Post', 490, { countries: ['DE'], freeFrom: 4_000 })],
+    })
+    shop.put('X', { value: { type: 'percent', percent: '5' } })
+    expect(shop.get(shop.buy(['S'], { discountCode }).id).total).toBe(4_000)
+    expect(shop.uses('X')).toBe(0)
+    expect(shop.buy(['XL'], { discountCode }).code).toBe('X')
+  })
+
   test('is one of a bounded number', () => {
     const shop = new PromotingShop()
     const { discounts } = shop.voter.shop
@@ -182,11 +203,7 @@ describe('a limited code', () => {
       const covered = sum(kept.map(({ listed, isCovered }) => (isCovered ? listed : 0)))
       const due = taken.type === 'amount' ? Math.min(taken.amount, covered) : covered / 4
       const given = sum(kept.map((line) => line.off))
-      // Units that go take their share of an amount with them.
-      const isExact = taken.type === 'percent' || edits.length === 0
-      const rounding = taken.type === 'percent' ? 1 + edits.length : 0
-      expect(given).toBeLessThanOrEqual(due + rounding)
-      expect(given).toBeGreaterThanOrEqual(isExact ? due - rounding : 0)
+      expect(given).toBe(Math.round(due))
       if (!isPaid) return
       const documented = sum(Object.values(shop.sumDocuments(id)))
       expect(documented).toBe(sum(values) + 490)

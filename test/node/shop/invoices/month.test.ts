@@ -222,7 +222,7 @@ test('an invoice that is issued anew in the next month changes no sum, and is no
   voter.extraTimeMs = 40 * 24 * 3_600_000
   voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
   const { documents, total, rows } = runReport(voter.shop, monthReport, { month: '2026-02' })
-  expect(documents).toEqual({ sales: 0, refunds: 0, reissues: 3 })
+  expect(documents).toEqual({ sales: 0, refunds: 0, reissues: 2 })
   expect(new Set(Object.values(total))).toEqual(new Set([0]))
   expect(rows).toEqual([])
   expect(runReport(voter.shop, monthReport, { month: '2026-01' })).toEqual(january)

@@ -4,14 +4,20 @@
  */
 
 import { expect, test } from 'vitest'
+import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
+import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import {
   getCashLedger,
   getLedger,
   isOpenStatus,
+  isSale,
   omitVoided,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { runReport } from '../../../fixtures/reports.ts'
 import { cases, seed } from '../../../harness/settings.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 
@@ -22,7 +28,7 @@ const workLists: Partial<OrderPageQuery>[] = [
   { payment: 'refund-due' },
 ]
 
-/** Property 1: no line and no rate returns more than it was charged. */
+/** No line and no rate returns more than it was charged. */
 function expectBounds({ history, quote }: OrderRecord): void {
   const credits = omitVoided(history).flatMap(({ credit }) => credit ?? [])
   for (const [line, { amount, discount, quantity }] of quote!.lines.entries()) {
@@ -48,6 +54,10 @@ function expectLikeModel(story: Story): void {
     const isInvoiced = shop.listDocuments(order.id).length > (order.voidedDocuments ?? 0)
     expect(sum(Object.values(shop.sumDocuments(order.id))), 'the documents').toBe(isInvoiced ? owed : 0)
     expectBounds(order)
+    const { lines, total } = getCurrent(order)
+    const shown = Object.fromEntries(lines.map(({ variant, quantity }) => [variant, quantity]))
+    expect(shown).toEqual(Object.fromEntries(model.lines.entries().map(([name, { units }]) => [name, units])))
+    expect(isSale(order.status) ? total : 0, 'the current total').toBe(owed)
   }
   const ledgers = all.map(({ order }) => ({ total: order.total, ...getLedger(order) }))
   const held = sum(all.map(({ model }) => model.held))
@@ -58,7 +68,7 @@ function expectLikeModel(story: Story): void {
     const taken = all.map(({ order, model }) => model.countTaken(name, isOpenStatus(order.status)))
     expect(shop.stock(name), `the stock of ${name}`).toBe(supplied - sum(taken))
   }
-  // Property 3: what is amiss is on a list that staff work through.
+  // What is amiss is on a list that staff work through.
   const listed = workLists.flatMap((query) => shop.voter.shop.orders.page({ ...query, limit: 100 }).items)
   for (const { order } of all) {
     const isAmiss = isOpenStatus(order.status) || getLedger(order).balance !== 0 || order.holds !== undefined
@@ -69,6 +79,20 @@ function expectLikeModel(story: Story): void {
   }
 }
 
+function listDocuments({ shop, models }: Story): Invoice[] {
+  return [...models.keys()].flatMap((id) => shop.listDocuments(id))
+}
+
+/** Lets the shopper cancel all that they can. That must credit nothing for which they have received goods. */
+function expectNoRefundForGoods({ shop, models }: Story): void {
+  for (const id of models.keys()) {
+    const order = shop.get(id)
+    if (order.exchangeFor === undefined && listShipments(order).length === 0) continue
+    shop.voter.run({ kind: 'order.transition', order: id, to: 'cancelled', user: order.user })
+    expect(getLedger(shop.get(id))).toEqual(getLedger(order))
+  }
+}
+
 test('money, goods and documents follow the model, and what has happened is never refused', () => {
   const missed = new Set([...moneyEvents, ...goodsEvents, ...otherEvents])
   for (let run = seed; run < seed + cases(300, 12); run += 1) {
@@ -76,12 +100,21 @@ test('money, goods and documents follow the model, and what has happened is neve
     for (let step = 0; step < 40; step += 1) {
       const event = story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents])
       try {
+        const issued = listDocuments(story)
         if (story.apply(event)) missed.delete(event.name)
+        const documents = listDocuments(story)
+        expect(documents).toEqual(expect.arrayContaining(issued))
+        const edited = event.commands.find((command) => command.kind === 'order.edit')?.draft.edit?.order
+        const countOwn = (all: Invoice[]): number => all.filter(({ order }) => order === edited).length
+        expect(countOwn(documents) - countOwn(issued), 'the documents of an edit').toBeLessThanOrEqual(2)
         expectLikeModel(story)
       } catch (error) {
         throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })
       }
     }
+    expectNoRefundForGoods(story)
+    const billed = listDocuments(story).map(({ kind, total }) => (kind === 'invoice' ? total : -total))
+    expect(runReport(story.shop.voter.shop, monthReport, { month: '2026' }).total.gross).toBe(sum(billed))
   }
   // The few runs of the gate may miss some.
   expect([...missed].slice(cases(0, 3))).toEqual([])

@@ -80,6 +80,16 @@ export class ModelOrder {
     }
   }
 
+  /** Returns the exchange of a unit for one item. It has the code, and the goodwill for which no room is left. */
+  exchange(name: string, item: string): ModelOrder {
+    const exchange = new ModelOrder(this.#isNet, this.#share)
+    exchange.add({ [item]: 1 }, [{ name, each: this.remove(name, 1, true) }])
+    const line = exchange.lines.get(item)!
+    line.value = Math.max(0, line.value - Math.max(0, this.goodwill - this.#value))
+    this.addGoodwill(0)
+    return exchange
+  }
+
   edit(items: Items): void {
     const change = (name: string): number => (items[name] ?? 0) - (this.lines.get(name)?.units ?? 0)
     const added = Object.fromEntries(Object.keys(items).map((name) => [name, Math.max(0, change(name))]))
@@ -92,10 +102,12 @@ export class ModelOrder {
     this.addGoodwill(0)
   }
 
-  /** Returns whether more units of a variant would cost what those of its line are worth. */
-  isAtListPrice(name: string): boolean {
-    const { units, value } = this.lines.get(name)!
-    return Math.abs(value / units - this.#getListed(name)) < 0.001
+  /** Returns whether these units of a variant would all be worth the same, and so make one line. */
+  isOneLine(name: string, count: number): boolean {
+    if (count === 1 && !this.lines.has(name)) return true
+    return [...this.lines]
+      .filter(([one]) => one === name || [one, name].every((size) => sizes.includes(size)))
+      .every(([one, { units, value }]) => Math.abs(value / units - this.#getListed(one)) < 0.001)
   }
 
   #getListed(name: string): number {

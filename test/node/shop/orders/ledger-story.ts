@@ -316,22 +316,18 @@ export class Story {
       // Units at another price would get a second line for their variant, which the model has no place for.
       const come = Object.entries(this.#drawItems())
         .slice(0, 1)
-        .filter(([one]) => !model.lines.has(one) || model.isAtListPrice(one))
+        .filter(([one, units]) => model.isOneLine(one, units))
       const items = Object.fromEntries([...stay, ...come].filter(([, units]) => units > 0))
       const draft = { lines: toLines(items), edit: { order: order.id } }
       return { commands: [{ kind: 'order.edit', hash: key, draft }], record: () => model.edit(items) }
     }
     const id = orderId(1_000 + this.#count)
-    const items = { [random.pick(['S', 'M', variant, 'mug'])]: 1 }
-    const draft: Draft = { lines: toLines(items), exchange: { order: order.id, lines, restock: true } }
-    const record = (): void => {
-      const exchange = new ModelOrder(this.#isNet)
-      const { owed } = model
-      model.remove(variant, 1, true)
-      model.addGoodwill(0)
-      exchange.add(items, [{ name: variant, each: owed - model.owed }])
-      this.models.set(id, exchange)
+    const item = random.pick(['S', 'M', variant, 'mug'])
+    const draft: Draft = {
+      lines: toLines({ [item]: 1 }),
+      exchange: { order: order.id, lines, restock: true },
     }
+    const record = (): void => void this.models.set(id, model.exchange(variant, item))
     return { commands: [{ kind: 'order.create', id, hash: key, draft }], record }
   }
 

@@ -61,7 +61,8 @@ describe('an edit', () => {
     const lines = [priced('vase', 9_000), ...toLines({ S: 1 })]
     expect(() => shop.edit(id, {}, { lines })).toThrow('keep its price')
     shop.edit(id, { vase: 1, S: 1 }, { discountCode: 'QUARTER' })
-    expect(shop.balance(id)).toBe(-1_000)
+    // The code is for all that the customer ends up with.
+    expect(shop.balance(id)).toBe(-3_500)
   })
 
   test('needs neither today’s catalog nor today’s rates for what stays', () => {

@@ -63,6 +63,7 @@ function pickPast({
   payBy: _payBy,
   paymentMethod: _method,
   voidedDocuments: _voided,
+  invoicedRevision: _invoiced,
   ...order
 }: OrderRecord) {
   return { ...order, lines: lines.map(({ backordered: _backordered, ...line }) => line) }

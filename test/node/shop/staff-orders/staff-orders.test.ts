@@ -142,7 +142,7 @@ describe('an edit', () => {
     await change(id, { to: 'refunded', amount: 300 })
     await edit(id, { lines: [lamps(1), shades(4)] })
     expect([ledger(id), count()]).toMatchObject([{ status: 'paid', credited: 2_790, balance: 0 }, [4, 1, 0]])
-    expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 4_490, -1_490, -300, -1_000])
+    expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 1_700])
   })
 
   test('keeps each line’s metadata with it', async () => {

@@ -1,0 +1,80 @@
+/**
+ * An order as it is now. Its stored `lines` and `total` are all that was ever charged, because shipments and
+ * credits refer to them. Whatever shows an order to somebody reads this projection instead.
+ */
+
+import { withMetadata } from '../../../../crdt/lines.ts'
+import type { Metadata } from '../../../util/metadata.ts'
+import { computeRemainder, type Credit } from '../../quotes/credits.ts'
+import type { Quote } from '../../quotes/quote.ts'
+import { scale, sum } from '../../quotes/rounding.ts'
+import { sumByRate, withSums, type Totals } from '../../quotes/totals.ts'
+import type { OrderRecord } from '../order.ts'
+import { getQuote, listStoredCredits } from './ledger.ts'
+
+type Items = Pick<OrderRecord, 'lines' | 'quote' | 'total' | 'lineMetadata'>
+
+/** A line with the units that are left of it. `line` is its index in the stored order. */
+type CurrentLine = OrderRecord['lines'][number] & { readonly line: number; readonly metadata?: Metadata }
+
+/** The items that an order has, and what they cost. `quote.lines` has the amounts of `lines`. */
+export type CurrentItems = { readonly lines: CurrentLine[]; readonly quote: Quote; readonly total: number }
+
+/** Returns what staff have taken off the units that are left of each line, apart from the code. */
+function sumReductions({ lines }: Totals, credits: readonly Credit[]): number[] {
+  const left = lines.map(({ quantity, reduction = 0 }) => ({ units: quantity, reduction }))
+  for (const credit of credits)
+    for (const { line, quantity, amount } of credit.lines) {
+      const { units, reduction } = left[line]!
+      const added = quantity === 0 && credit.discountFrom === undefined ? amount : 0
+      left[line] = { units: units - quantity, reduction: scale(reduction, units - quantity, units) + added }
+    }
+  return left.map(({ reduction }) => reduction)
+}
+
+/** Returns what is left of an order's items after some credits. */
+export function deductCredits(order: Items, credits: readonly Credit[]): CurrentItems {
+  const charged = { ...getQuote(order), total: order.total }
+  const all = order.lines.map((one, line) =>
+    withMetadata({ ...one, line }, order.lineMetadata?.[line] ?? undefined),
+  )
+  if (credits.length === 0) return { lines: all, quote: charged, total: order.total }
+  const left = computeRemainder(charged, credits)
+  const reductions = sumReductions(charged, credits)
+  const lines = all.flatMap((one) => {
+    const quantity = left.quantities[one.line]!
+    const backordered = one.backordered && Math.min(one.backordered, quantity)
+    return quantity === 0 ? [] : { ...one, quantity, backordered }
+  })
+  const priced = lines.map(({ line, quantity, unitPrice }) => {
+    const amount = quantity * unitPrice
+    const discount = amount - left.values[line]!
+    const reduction = Math.max(0, Math.min(discount, reductions[line]!))
+    return { quantity, amount, discount, reduction, rate: charged.lines[line]!.rate }
+  })
+  const shares = charged.shipping.map(({ rate }, index) => ({ rate, amount: left.shipping[index]! }))
+  const shipping = sumByRate(shares).filter(({ amount }) => amount !== 0)
+  const taxes = left.taxes.filter(
+    ({ rate, net, tax }) =>
+      net !== 0 || tax !== 0 || [...priced, ...shipping].some((one) => one.rate === rate),
+  )
+  const price = sum(left.shipping)
+  const method = lines.length + price === 0 ? null : charged.shippingMethod
+  const totals = withSums(charged, { lines: priced, shipping, taxes })
+  const quote = { ...charged, ...totals, shippingMethod: method && { ...method, price } }
+  return { lines, quote, total: quote.total }
+}
+
+/**
+ * Returns an order's items after its edits, returns and other credits. A canceled order has those that were
+ * canceled.
+ */
+export function getCurrent(order: Items & Pick<OrderRecord, 'history'>): CurrentItems {
+  return deductCredits(order, listStoredCredits(order))
+}
+
+/** Returns an order's items as it was placed or last edited, and so with those that were credited since. */
+export function getOrdered(order: OrderRecord): CurrentItems {
+  const revision = order.history.findLastIndex(({ status }) => status === 'edited') + 1
+  return deductCredits(order, listStoredCredits(order, revision))
+}

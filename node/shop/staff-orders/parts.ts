@@ -1,0 +1,207 @@
+/** Compares a draft with its order: which of the order's units each of the draft's lines continues. */
+
+import type { VariantId } from '../../util/ids.ts'
+import { getCurrent } from '../orders/ledger/current.ts'
+import { countReturnable, getQuote, getRemainder } from '../orders/ledger/ledger.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
+import { sumByLine } from '../orders/shipments/shipments.ts'
+import { valueKept } from '../quotes/credits.ts'
+import { allocate, scale, sum } from '../quotes/rounding.ts'
+import type { Draft } from './draft.ts'
+
+type Line = OrderRecord['lines'][number]
+type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
+
+/**
+ * The units of a draft's line that have the same terms, and so become one line of the order. Most lines are
+ * one part. Without `unitPrice`, the catalog's applies. Amounts are in minor units.
+ */
+export type Part = Omit<Draft['lines'][number], 'line'> & {
+  /** The index of the draft's line, and that of the order's line which it continues, or -1. */
+  readonly row: number
+  readonly origin: number
+  /** The units that it takes over from the order, and those of them that stay in their line. */
+  readonly taken: number
+  readonly staying: number
+  /** What the code and what staff have taken off the units that it takes over. */
+  readonly given: number
+  readonly reduction: number
+}
+
+/** Units of an order's line that a draft's line takes over. */
+type Claim = { readonly origin: number; readonly units: number }
+
+const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
+
+/** Returns whether a variant is a size or color of a line's product. */
+function isSameProduct({ variants }: Catalog, variant: VariantId, line: Line): boolean {
+  const wanted = variants.get(variant)
+  const old = variants.get(line.variant)
+  // The product of a deleted variant is unknown, so its price alone decides.
+  return old === null ? wanted?.price === line.unitPrice : wanted?.handle === old.handle
+}
+
+/** Returns whether a line keeps its price with this variant: one of its product, at its price then or now. */
+export function keepsPrice(tables: OrderRows, variant: VariantId, line: Line): boolean {
+  if (variant === line.variant) return true
+  const prices = [line.unitPrice, tables.variants.get(line.variant)?.price]
+  return isSameProduct(tables, variant, line) && prices.includes(tables.variants.get(variant)!.price)
+}
+
+/** Returns the units of each line that a draft replaces: all in an edit, or those that come back. */
+export function countReplaced({ edit, exchange }: Draft, order: OrderRecord): readonly number[] {
+  const kept = getRemainder(order).quantities
+  if (edit !== undefined) return kept
+  const named = (exchange?.lines ?? []).filter(({ line }) => line < kept.length)
+  return sumByLine(order, named).map((units, line) => Math.min(units, kept[line]!))
+}
+
+/**
+ * Returns the units that each line of a draft takes over. One that names no line takes those of its variant,
+ * and then those of its product that no other line has.
+ */
+function claimUnits({ variants }: OrderRows, draft: Draft, order: OrderRecord): Claim[][] {
+  const replaced = countReplaced(draft, order)
+  const free = [...replaced]
+  const claims = draft.lines.map((): Claim[] => [])
+  const claim = (
+    fits: (wanted: Draft['lines'][number], origin: number, isFirst: boolean) => boolean,
+  ): void => {
+    for (const [row, wanted] of draft.lines.entries()) {
+      const own = claims[row]!
+      let missing = wanted.quantity - sum(own.map(({ units }) => units))
+      for (const origin of wanted.line === undefined ? free.keys() : [wanted.line]) {
+        const units = Math.min(missing, free[origin] ?? 0)
+        if (units === 0 || !fits(wanted, origin, own.length === 0)) continue
+        own.push({ origin, units })
+        free[origin]! -= units
+        missing -= units
+      }
+    }
+  }
+  // Every line may be compared with every other, so each variant is read only once.
+  const known = new Map(
+    [...draft.lines, ...order.lines].map(({ variant }) => [variant, variants.get(variant)]),
+  )
+  const catalog = { variants: { get: (id: VariantId) => known.get(id) ?? null } }
+  const isSame = (variant: VariantId, origin: number): boolean => order.lines[origin]!.variant === variant
+  claim(({ variant, line }, origin) => line !== undefined && isSame(variant, origin))
+  claim(({ line }) => line !== undefined)
+  // Lines that repeat a variant, as with two engravings, get one of the order's lines each.
+  claim(
+    ({ variant }, origin, isFirst) => isFirst && isSame(variant, origin) && free[origin] === replaced[origin],
+  )
+  claim(({ variant }, origin) => isSame(variant, origin))
+  claim(({ variant }, origin) => isSameProduct(catalog, variant, order.lines[origin]!))
+  return claims
+}
+
+/** Returns the parts with their shares of what is off the lines that they continue. */
+function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
+  const { lines, quote } = getCurrent(order)
+  const remainder = getRemainder(order)
+  const staying = order.lines.map((_line, line) => {
+    const own = parts.filter(({ origin }) => origin === line)
+    return (
+      sum(own.map((part) => part.staying)) || remainder.quantities[line]! - sum(own.map(({ taken }) => taken))
+    )
+  })
+  const going = staying.map((units, line) => remainder.quantities[line]! - units)
+  // The units that go are rounded like their credit, so that a change of size costs no cent.
+  const values = valueKept(getQuote(order), remainder, going)
+  const shared = [...parts]
+  for (const [index, { line, quantity, unitPrice }] of lines.entries()) {
+    const own = parts.filter(({ origin }) => origin === line)
+    if (own.every(({ taken }) => taken === 0)) continue
+    const moving = own.map((part) => part.taken - part.staying)
+    const divide = (whole: number, kept: number): number[] => {
+      const shares = allocate(Math.max(0, whole - kept), [...moving, going[line]! - sum(moving)])
+      return own.map((part, at) => (part.staying > 0 ? kept : shares[at]!))
+    }
+    const { discount, reduction = 0 } = quote.lines[index]!
+    const discounts = divide(discount, staying[line]! * unitPrice - values[line]!)
+    const reductions =
+      reduction === discount ? discounts : divide(reduction, scale(reduction, staying[line]!, quantity))
+    for (const [at, part] of own.entries())
+      shared[parts.indexOf(part)] = {
+        ...part,
+        given: discounts[at]! - reductions[at]!,
+        reduction: reductions[at]!,
+      }
+  }
+  return shared
+}
+
+/**
+ * Joins the parts of a draft's line that have the same terms. Units with a reduction stay apart, or the
+ * others would take some of it with them when they go.
+ */
+function join(parts: readonly Part[]): Part[] {
+  const describe = ({ unitPrice, metadata }: Part): string => JSON.stringify([unitPrice, metadata])
+  const joined: Part[] = []
+  for (const part of parts) {
+    const last = joined.at(-1)
+    if (
+      last === undefined ||
+      part.staying + part.reduction + last.reduction > 0 ||
+      describe(last) !== describe(part)
+    )
+      joined.push(part)
+    else {
+      const quantity = last.quantity + part.quantity
+      joined[joined.length - 1] = {
+        ...last,
+        quantity,
+        taken: last.taken + part.taken,
+        given: last.given + part.given,
+      }
+    }
+  }
+  return joined
+}
+
+/**
+ * Returns the first part of each line of a draft, and then all further ones. Units leave their line if their
+ * variant, price or tax changes. Those that have shipped keep their price and tax.
+ * @param isTaxedAnew Whether the place of taxation changes.
+ */
+export function listParts(
+  tables: OrderRows,
+  draft: Draft,
+  order: OrderRecord | null,
+  isTaxedAnew: boolean,
+): Part[] {
+  if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row }))
+  const shipped = countReturnable(order)
+  const continued = new Set<number>()
+  const parts = claimUnits(tables, draft, order).flatMap((claims, row) => {
+    const wanted = draft.lines[row]!
+    const toPart = (origin: number, quantity: number): Part => {
+      const old = order.lines[origin]
+      const agreed = old && keepsPrice(tables, wanted.variant, old) ? old.unitPrice : undefined
+      const { variant, unitPrice = agreed, metadata = order.lineMetadata?.[origin] ?? undefined } = wanted
+      return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata }
+    }
+    const claimed = claims.flatMap(({ origin, units }) => {
+      const part = toPart(origin, units)
+      const { variant, unitPrice } = order.lines[origin]!
+      const canStay = draft.edit !== undefined && variant === part.variant && !continued.has(origin)
+      const isRepriced = isTaxedAnew || unitPrice !== part.unitPrice
+      const staying = canStay ? Math.min(units, isRepriced ? shipped[origin]! : units) : 0
+      if (staying > 0) continued.add(origin)
+      return [
+        { ...part, quantity: staying, taken: staying, staying, unitPrice },
+        { ...part, quantity: units - staying, taken: units - staying },
+      ]
+    })
+    const added = wanted.quantity - sum(claims.map(({ units }) => units))
+    return [...claimed, toPart(claims.at(-1)?.origin ?? wanted.line ?? -1, added)].filter(
+      ({ quantity }) => quantity > 0,
+    )
+  })
+  const rows = Array.from(Map.groupBy(withShares(order, parts), ({ row }) => row).values(), (own) =>
+    isTaxedAnew && own[0]!.staying > 0 ? [own[0]!, ...join(own.slice(1))] : join(own),
+  )
+  return [...rows.map((own) => own[0]!), ...rows.flatMap((own) => own.slice(1))]
+}

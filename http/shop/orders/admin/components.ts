@@ -121,8 +121,7 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
   if (isCancelledExchange(order)) return t(statusLabels.cancelled)
-  if (isExchanged(order) || (isReturned && isOnlyOffset(order) && getCashLedger(order).offset < 0))
-    return t('Exchanged')
+  if (isExchanged(order) || (isReturned && getCashLedger(order).offset < 0)) return t('Exchanged')
   if (isReturned) return t('Returned')
   if (status === 'shipped' && !hasParcel(order)) return t('Completed')
   return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])

@@ -262,6 +262,7 @@ const refunded: Compose = (shop, order, number) => {
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
     isAborted(before.status, status) && !hasShipment(order) ? i18n.t('mail.refunded.cancelled') : '',
+    credit?.fee ? i18n.labeled(i18n.t('sheet.fee'), i18n.money(credit.fee, currency)) : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
   return {

@@ -36,6 +36,7 @@ import { isReadyToComplete, needsConsentToCancel } from '../shipments/fulfillmen
 import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
 import {
+  billExchange,
   checkCodeAmount,
   checkCreditVoid,
   planFurtherVoids,
@@ -412,6 +413,8 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const outcome = commitTransition(tables, current ?? before, change, plan, position)
   for (const { order, plan: voiding } of further)
     commitTransition(tables, order, { order: order.id, to: 'voided', by: change.by }, voiding, position)
+  const { exchange } = before.history[plan.voids ?? -1] ?? {}
+  if (exchange !== undefined) billExchange(tables, exchange.order, position)
   return outcome
 }
 

@@ -6,7 +6,7 @@ import type { OrderId } from '../../../util/ids.ts'
 import { withValues } from '../../../util/message.ts'
 import { listRelated, withVersions } from '../ledger/exchanges.ts'
 import { countDocuments, listDocuments } from '../ledger/invoicing.ts'
-import { isOpenStatus, isSale, omitVoided } from '../ledger/ledger.ts'
+import { isOpenStatus, isSale, isUnpaid, omitVoided } from '../ledger/ledger.ts'
 import { findExceededCode } from '../ledger/shared-code.ts'
 import { withHistory, type Rejection } from '../ledger/state-machine.ts'
 import { planEntryVoid } from '../ledger/voids.ts'
@@ -87,4 +87,15 @@ export function restoreCredited(
   if (listDocuments(tables, before).length > 0) return reissueInvoice(tables, after, position)
   const withheldDocuments = after.withheldDocuments?.filter((one) => one < countDocuments(after))
   return { ...after, ...omitUndefined({ withheldDocuments }) }
+}
+
+/** Asks for the money of an exchange that stands although its return was just voided. */
+export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosition): void {
+  const order = tables.orders.get(id)!
+  if (!isUnpaid(order)) return
+  // Its invoice says that it is paid.
+  const [invoice] = listDocuments(tables, order)
+  if (invoice !== undefined && findReissueProblem(tables, order, invoice) === null)
+    reissueInvoice(tables, order, position)
+  if (order.holds === undefined) tables.orders.appendEvent(order, 'payment-requested')
 }

@@ -6,7 +6,7 @@
 
 import type { OrderId } from '../../../util/ids.ts'
 import type { OrderRecord } from '../order.ts'
-import { canReopen, getCashLedger, getExpectedLedger, sumOffset } from './ledger.ts'
+import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset } from './ledger.ts'
 
 /** The most orders that share a balance. */
 export const relatedOrdersMax = 50
@@ -68,7 +68,7 @@ export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange
   /** Returns an order's balance after the offsets of its exchanges, but without its own. */
   const settle = (order: OrderRecord): number => {
     const { paid, refunded, credited } = getExpectedCash(order)
-    const awaited = Math.max(0, order.total - paid)
+    const awaited = Math.max(0, getEditedTotal(order) - paid)
     let balance = order.total - credited - paid + refunded
     for (const { order: id, value } of listExchanges(order)) {
       const exchange = read(id)

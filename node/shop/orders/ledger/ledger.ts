@@ -226,6 +226,11 @@ export function sumCredits(order: Pick<OrderRecord, 'history'>): number {
   return sum(listStoredCredits(order).map(({ total }) => total))
 }
 
+/** Returns an order's total after its edits, but before its other credits. */
+export function getEditedTotal({ total, history }: LedgerOrder): number {
+  return total - sum(history.map(({ status, credit }) => (status === 'edited' ? (credit?.total ?? 0) : 0)))
+}
+
 /** Returns what was paid, refunded and credited, and what is owed. */
 export function getLedger(order: LedgerOrder): Ledger {
   const { entry: _entry, index: _index, items: _items, before: _before, ...ledger } = replay(order).at(-1)!

@@ -22,6 +22,7 @@ import { withHold } from './holds.ts'
 import {
   canReopen,
   getCashLedger,
+  getEditedTotal,
   getExpectedLedger,
   getLedger,
   getQuote,
@@ -199,7 +200,7 @@ function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
   const { paid, refunded, balance } = ledger
   const payments = order.history.map(({ status, amount }) => (status === 'paid' ? amount! : 0))
   if (toPaymentState(ledger) === 'refund-due')
-    return { amount: Math.min(Math.abs(balance), Math.max(order.total, ...payments)) }
+    return { amount: Math.min(Math.abs(balance), Math.max(getEditedTotal(order), ...payments)) }
   const remainder = getRemainder(order)
   return { amount: paid - refunded, credit: computeCredit(getQuote(order), remainder, requestAll(remainder)) }
 }
@@ -278,7 +279,7 @@ function planReopening(order: OrderRecord): Plan | Rejection {
 
 function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { paid, balance } = getLedger(order)
-  const amount = change.amount ?? (balance > 0 ? balance : order.total)
+  const amount = change.amount ?? (balance > 0 ? balance : getEditedTotal(order))
   const max = Math.max(0, paidMax - paid)
   return amount <= max
     ? { amount }

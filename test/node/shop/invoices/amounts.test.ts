@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getLedger, getRemainder } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import { invoicingSettings } from '../../../fixtures/invoices.ts'
@@ -63,16 +64,22 @@ test.each([true, false])(
       const documents = voter.shop.invoices.page({ order: id, oldest: true, limit: 200 }).items
       const [invoice, ...notes] = documents
       creditNotes += notes.length
-      const owed = invoice!.taxes.map(({ rate, net, tax }, index) => ({
-        rate,
-        net: net - sum(notes.map(({ taxes }) => taxes[index]!.net)),
-        tax: tax - sum(notes.map(({ taxes }) => taxes[index]!.tax)),
-      }))
-      expect(owed.map(({ rate }) => rate)).toEqual(['19', '7', '0'])
+      const owed = ['19', '7', '0'].map((rate) => {
+        const add = (list: typeof notes, field: 'net' | 'tax'): number =>
+          sum(list.flatMap(({ taxes }) => taxes.map((one) => (one.rate === rate ? one[field] : 0))))
+        return {
+          rate,
+          net: add([invoice!], 'net') - add(notes, 'net'),
+          tax: add([invoice!], 'tax') - add(notes, 'tax'),
+        }
+      })
       expect(owed).toEqual(getRemainder(order).taxes)
-      expect(invoice!.total).toEqual(order.total)
+      const invoiced = getOrderAtRevision(order, order.invoicedRevision ?? 2)
+      expect(invoice!.total).toEqual(order.total - getLedger(invoiced).credited)
       expect(sumGross(owed)).toEqual(order.total - getLedger(order).credited)
-      expect(invoice!.adjustment).toBe(0)
+      expect(0 - invoice!.adjustment).toBe(
+        sum(getRemainder(invoiced).unassigned.map(({ net, tax }) => (pricesIncludeTax ? net + tax : net))),
+      )
       for (const { lines: own, shipping, adjustment, taxes, total } of documents) {
         const added = pricesIncludeTax ? 0 : sum(taxes.map(({ tax }) => tax))
         expect(sum(own.map(({ amount }) => amount)) + (shipping?.amount ?? 0) + adjustment + added).toBe(

@@ -90,6 +90,14 @@ export class ModelOrder {
     return exchange
   }
 
+  /** Returns an exchange that was canceled with its return, and so has left this order as it was. */
+  exchangeAndUndo(name: string, item: string): ModelOrder {
+    const { shipping, goodwill } = this
+    const copy = new ModelOrder(this.#isNet, this.#share)
+    Object.assign(copy, { shipping, goodwill, lines: structuredClone(this.lines) })
+    return Object.assign(copy.exchange(name, item), { isCancelled: true })
+  }
+
   edit(items: Items): void {
     const change = (name: string): number => (items[name] ?? 0) - (this.lines.get(name)?.units ?? 0)
     const added = Object.fromEntries(Object.keys(items).map((name) => [name, Math.max(0, change(name))]))

@@ -38,6 +38,7 @@ export const otherEvents = [
   'recordParcel',
   'writeOff',
   'slip',
+  'undoExchange',
 ] as const
 type Name = (typeof moneyEvents | typeof goodsEvents | typeof otherEvents)[number]
 
@@ -327,8 +328,13 @@ export class Story {
       lines: toLines({ [item]: 1 }),
       exchange: { order: order.id, lines, restock: true },
     }
-    const record = (): void => void this.models.set(id, model.exchange(variant, item))
-    return { commands: [{ kind: 'order.create', id, hash: key, draft }], record }
+    const create = { kind: 'order.create', id, hash: key, draft } as const
+    if (name === 'exchange')
+      return { commands: [create], record: () => void this.models.set(id, model.exchange(variant, item)) }
+    return {
+      commands: [create, { kind: 'order.transition', order: id, to: 'cancelled', voidsReturn: true }],
+      record: () => void this.models.set(id, model.exchangeAndUndo(variant, item)),
+    }
   }
 
   /** Plans a parcel with one unit of any line, whatever has become of it. */

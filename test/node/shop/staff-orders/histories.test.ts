@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { balanceReport } from '../../../../node/shop/orders/balances/balance-report.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -14,7 +15,10 @@ import { checkBooks, countCoverage } from '../../../sim/checkers/books.ts'
 
 function findBroken(order: OrderRecord): string[] {
   const { status, balance, paid, refunded } = getLedger(order)
+  const { lines, taxes } = getCurrent(order).quote
   const holds = {
+    discountsWithinLines: lines.every(({ amount, discount }) => discount >= 0 && discount <= amount),
+    noNegativeRate: taxes.every(({ net, tax }) => net + tax >= 0),
     status: status === order.status,
     paidOwesNothing: status !== 'paid' || balance <= 0,
     placedAwaitsPayment: status !== 'placed' || balance > 0 || order.total === 0,

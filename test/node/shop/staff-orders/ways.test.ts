@@ -121,7 +121,7 @@ test('one edit, two edits and exchanges cost the same, before and after the pick
       expect(Math.abs(balance - ways[0]!.balance), `way ${way}`).toBeLessThanOrEqual(slack)
     }
   })
-  fc.assert(check, { numRuns: cases(150) })
+  fc.assert(check, { numRuns: cases(150, 10) })
 })
 
 test('after an action and its inverse, items, balance, documents, stock and uses are as before', () => {
@@ -160,7 +160,7 @@ test('after an action and its inverse, items, balance, documents, stock and uses
       }
     },
   )
-  fc.assert(check, { numRuns: cases(100) })
+  fc.assert(check, { numRuns: cases(100, 5) })
 })
 
 describe('documents', () => {
@@ -251,6 +251,7 @@ test('a return that never arrives is voided, and the replacement is then due', (
   shop.change(id, { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry })
   expect(shop.balance(exchange)).toBe(4_000)
   expect(shop.listDocuments(id).at(-1)).toMatchObject({ total: 4_490, amountDue: 0 })
+  expect(shop.listDocuments(exchange).at(-1)).toMatchObject({ amountDue: 4_000 })
   expect(shop.stock('S')).toBe(98)
 })
 
@@ -281,4 +282,11 @@ test('another payment method has its own deadline and invoice, while money is du
   expect(() => payBy('on-delivery')).toThrow('first parcel')
   shop.change(order, 'paid')
   expect(() => payBy('on-delivery')).toThrow('nothing is due')
+})
+
+test('a late payment without an amount is for what the order cost after its edit', () => {
+  const shop = new Shop()
+  const id = shop.pack(shop.create({ S: 1 }))
+  shop.edit(id, { M: 1 })
+  expect(shop.balance(shop.change(id, 'cancelled', 'paid'))).toBe(-4_490)
 })

@@ -96,7 +96,7 @@ function renderFigures({ faults, kills, sales, isShortRun }: Findings, safety: V
     `Orders confirmed:     ${orders.join(', ')}`,
     `Longest gap in sales: ${formatSeconds(sales.gapWithMajorityMs)} with a majority of the nodes up, ` +
       `${formatSeconds(sales.gapMs)} overall`,
-    ...(isShortRun ? [] : ['                      (including times in which no shopper tried to order)']),
+    ...(isShortRun ? [] : ['                      (including times in which no shopper sent a valid order)']),
     '',
   ]
 }

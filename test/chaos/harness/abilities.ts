@@ -160,6 +160,13 @@ async function tryClock(): Promise<string> {
  */
 export const priorityArguments = ['--reset-on-fork', '--rr']
 
+/**
+ * The V8 flags that prevent a priority inversion. After a major garbage collection, the main thread polls
+ * until a helper thread has swept the C++ heap. With real-time priority, it keeps that helper off the core,
+ * and the fsync threads too, until the kernel steps in after 950 ms.
+ */
+export const priorityRuntimeFlags = ['--single-threaded-gc']
+
 async function tryPriority(): Promise<string> {
   await command('chrt', ...priorityArguments, '1', 'true')
   return 'the event loops of reachable nodes run before all other threads'

@@ -23,7 +23,14 @@ import { runtimeFlags } from '../../../node/process/runtime/runtime-flags.ts'
 import type { NodeCondition } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
 import { sendRequest } from '../workload/http.ts'
-import { clockEnvironment, command, fsyncArguments, priorityArguments, resizeDisk } from './abilities.ts'
+import {
+  clockEnvironment,
+  command,
+  fsyncArguments,
+  priorityArguments,
+  priorityRuntimeFlags,
+  resizeDisk,
+} from './abilities.ts'
 import type { NodeAddress } from './network.ts'
 import { TimeoutError } from './timeout.ts'
 
@@ -141,6 +148,7 @@ export class Host {
       ...spot.prefix,
       process.execPath,
       ...runtimeFlags,
+      ...(this.#options.hasPriority ? priorityRuntimeFlags : []),
       findEntry(),
       'start',
       ...flags,

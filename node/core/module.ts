@@ -11,6 +11,7 @@ import type { Rpc, Topic } from './network/messages.ts'
 import type { Trigger } from './sqlite/changesets.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
+import type { JsonColumn } from './state/dropped-fields.ts'
 import type { StorageDefinition } from './state/layout.ts'
 import type { CoreRows } from './state/rows.ts'
 import type { Core } from './wiring.ts'
@@ -99,6 +100,8 @@ type ModuleDefinition<
   readonly commands?: readonly AnyCommand[]
   /** SQL triggers on the tables of `shop.db`, by which the module follows the writes of another. */
   readonly triggers?: readonly Trigger[]
+  /** The JSON that commands rewrite. The primary warns if that drops a field which the schema lacks. */
+  readonly jsonColumns?: readonly JsonColumn[]
   /** Sees the commands of all modules. See `Observer`. */
   observe?(
     rows: Core<Combined<Needs, 'rows'> & Rows>['stores']['shop'],

@@ -26,12 +26,17 @@ export function isSameJson(one: unknown, other: unknown): boolean {
  * the copy has them all.
  */
 export function findMissingField(original: unknown, copy: unknown): string | null {
+  return listMissingFields(original, copy)[0] ?? null
+}
+
+/** Like `findMissingField`, but returns the paths of all such fields. */
+export function listMissingFields(original: unknown, copy: unknown): string[] {
   if (typeof original !== 'object' || original === null || typeof copy !== 'object' || copy === null)
-    return null
+    return []
+  const paths: string[] = []
   for (const [name, value] of Object.entries(original)) {
-    if (!Object.hasOwn(copy, name)) return name
-    const path = findMissingField(value, Reflect.get(copy, name))
-    if (path !== null) return `${name}.${path}`
+    if (!Object.hasOwn(copy, name)) paths.push(name)
+    else for (const path of listMissingFields(value, Reflect.get(copy, name))) paths.push(`${name}.${path}`)
   }
-  return null
+  return paths
 }

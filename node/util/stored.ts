@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import type { Logger } from './clock.ts'
-import { findMissingField } from './json.ts'
+import { findMissingField, listMissingFields } from './json.ts'
 import { withValues, type Message } from './message.ts'
 
 /** The issues of a value that has the right type. */
@@ -21,6 +21,13 @@ export function parseStored<Value>(schema: Pick<z.ZodType<Value>, 'safeParse'>, 
 /** Returns the path of a field that a stored value has and its schema lacks, or null. */
 export function findUnknownField(schema: z.ZodType, stored: unknown): string | null {
   return findMissingField(stored, schema.safeParse(stored).data)
+}
+
+/** Returns the path of a field that `before` has, and that both its schema and `after` lack, or null. */
+export function findDroppedField(schema: z.ZodType, before: unknown, after: unknown): string | null {
+  const unknown = listMissingFields(before, schema.safeParse(before).data)
+  const read = (path: string) => path.split('.').reduce((value, name) => Object(value)[name], after)
+  return unknown.find((path) => read(path) === undefined) ?? null
 }
 
 /** Returns why this release does not rewrite a value with an unknown field. */

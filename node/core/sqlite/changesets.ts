@@ -52,7 +52,8 @@ function quote(names: readonly string[], prefix = ''): string {
   return names.map((name) => `${prefix}"${name}"`).join()
 }
 
-function matchKey({ key }: TableSchema): string {
+/** Returns the SQL condition that selects a row by the values of its primary key. */
+export function matchKey({ key }: TableSchema): string {
   return key.map((name) => `"${name}" = ?`).join(' AND ')
 }
 

@@ -9,6 +9,7 @@ import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/comm
 import type { Command, CommandEvaluator, CommandRequest, Evaluation, LogView } from '../log/commands.ts'
 import { failed, ruleFailed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogPosition } from '../log/pending.ts'
+import type { Changeset } from '../sqlite/changesets.ts'
 import { runCommand } from './apply.ts'
 import type { CommandTable } from './commands.ts'
 import type { CrashGuard } from './crash-guard.ts'
@@ -50,20 +51,24 @@ export class Evaluator implements CommandEvaluator {
   }
 
   evaluate(requests: readonly CommandRequest[], log: LogView): Evaluation[] {
-    const { changesets } = this.#options.shop
+    const { changesets, droppedFields } = this.#options.shop
     const evaluations: Evaluation[] = []
+    const written: Changeset = []
+    let earlier: Changeset[] = []
     let running: CommandRequest | undefined
     try {
       const unapplied = this.readUnapplied(log)
       if (unapplied === null) return []
+      earlier = unapplied.entries.map(readChangeset)
       changesets.tentatively(() => {
-        changesets.store(...unapplied.entries.map(readChangeset))
+        changesets.store(...earlier)
         let previousChecksum = unapplied.checksum
         let length = 0
         for (running of requests) {
           const position = { index: log.lastIndex + evaluations.length + 1, term: log.term, previousChecksum }
-          const { isLarge, ...evaluation } = this.#evaluateOne(running, position)
+          const { isLarge, changeset, ...evaluation } = this.#evaluateOne(running, position)
           evaluations.push(evaluation)
+          written.push(...changeset)
           previousChecksum = extendChecksum(previousChecksum, evaluation.data)
           length += evaluation.data.length
           if (isLarge || length >= batchLengthMax) break
@@ -79,6 +84,8 @@ export class Evaluator implements CommandEvaluator {
       this.#noteError(running, error)
       if (evaluations.length === 0) return this.evaluate(requests, log)
     }
+    for (const dropped of droppedFields.find(earlier.flat(), written))
+      this.#options.logger.warn(dropped, 'a write drops a field of another release')
     return evaluations
   }
 
@@ -112,7 +119,7 @@ export class Evaluator implements CommandEvaluator {
     const { id, atMs, body } = command
     const isHousekeeping = hasFailed || this.#isHousekeeping(command) || undefined
     const header = { ...position, id, kind: body.kind, atMs, isHousekeeping, effect: outcome.effect }
-    return { ...encodeEntry(header, changeset), result: outcome.result }
+    return { ...encodeEntry(header, changeset), changeset, result: outcome.result }
   }
 
   #isHousekeeping({ body }: Command): boolean {

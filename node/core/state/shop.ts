@@ -3,8 +3,10 @@ import { join } from 'node:path'
 import { Semaphore } from '../../util/concurrency.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
+import { memberRecordSchema } from '../cluster/member.ts'
 import { Changesets } from '../sqlite/changesets.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import { DroppedFields } from './dropped-fields.ts'
 import { createInlineExecutor, type StepExecutor } from './reports/report.ts'
 import { ReportThread } from './reports/thread.ts'
 import { addRows, CoreRows } from './rows.ts'
@@ -24,6 +26,7 @@ const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 export class ShopDatabase extends CoreRows {
   readonly application: Application
   readonly changesets: Changesets
+  readonly droppedFields: DroppedFields
   readonly ranges: RowRanges
   /** Call its `step` within `exclusively`. */
   readonly reportSteps: StepExecutor
@@ -39,6 +42,10 @@ export class ShopDatabase extends CoreRows {
     this.#directory = directory
     const triggers = application.modules.flatMap((module) => module.triggers ?? [])
     this.changesets = new Changesets(connection, this.layout.columns, triggers)
+    this.droppedFields = new DroppedFields(connection, this.layout.columns, [
+      { table: 'members', column: 'json', schema: memberRecordSchema },
+      ...application.modules.flatMap((module) => module.jsonColumns ?? []),
+    ])
     this.ranges = new RowRanges(connection, this.layout)
     this.reportSteps = directory === null ? createInlineExecutor(connection) : new ReportThread(connection)
     const database = { connection, meta: this.meta }

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { defineModule } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { UserId } from '../../util/ids.ts'
+import { addressSchema } from '../../util/postal-address.ts'
 import { cartsModule } from '../carts/module.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
 import { AccountTable } from './accounts-table.ts'
@@ -31,6 +32,10 @@ export const accountsModule = defineModule({
     erasure_jobs: 'voters',
   },
   meta: { accounts_digest: { scope: 'voters', scrub: false } },
+  jsonColumns: [
+    { table: 'accounts', column: 'json', schema: accountRecordSchema },
+    { table: 'addresses', column: 'json', schema: addressSchema },
+  ],
   migrations: {
     shop: [
       `-- reset_request_times holds the times of the last hour's password reset requests, and reset_client who

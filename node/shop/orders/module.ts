@@ -34,6 +34,12 @@ export const ordersModule = defineModule({
     restored_intents: 'voters',
   },
   meta: { order_number: 'voters', review_index: 'voters', orders_digest: { scope: 'voters', scrub: false } },
+  jsonColumns: [
+    { table: 'orders', column: 'json', schema: orderRecordSchema },
+    { table: 'order_contacts', column: 'contact', schema: orderRecordSchema.shape.contact },
+    { table: 'order_contacts', column: 'tracking', schema: orderRecordSchema.shape.tracking },
+    { table: 'order_contacts', column: 'metadata', schema: orderRecordSchema.partial() },
+  ],
   migrations: {
     shop: [
       `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries

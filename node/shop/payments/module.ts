@@ -7,6 +7,7 @@ import { GatewayClient } from './client.ts'
 import { paymentCommands } from './commands.ts'
 import { connectionRpc } from './messages.ts'
 import { PaymentMethodService } from './methods.ts'
+import { paymentRecordSchema } from './payment.ts'
 import { PaymentsTable } from './payments-table.ts'
 import { GatewayService } from './payments.ts'
 import type { PaymentPorts } from './port.ts'
@@ -24,6 +25,7 @@ export const paymentsModule = defineModule({
     payment_unmatched: 'voters',
   },
   meta: { payment_catch_up: 'voters' },
+  jsonColumns: [{ table: 'payment_orders', column: 'json', schema: paymentRecordSchema }],
   migrations: {
     shop: [
       `CREATE TABLE stripe_orders (

@@ -16,6 +16,7 @@ export const subscribersModule = defineModule({
   name: 'subscribers',
   needs: [accountsModule],
   tables: { subscribers: 'voters' },
+  jsonColumns: [{ table: 'subscribers', column: 'json', schema: subscriberSchema }],
   migrations: {
     shop: [
       `-- requested_at is set while a request is unconfirmed.

@@ -3,9 +3,11 @@
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { canonicalIntent, parseIntent } from '../../../crdt/intents.ts'
+import { declareMember } from '../../../node/core/cluster/commands.ts'
+import { describeSelf } from '../../../node/core/cluster/member.ts'
 import type { DiscountFields } from '../../../node/shop/discounts/discount.ts'
 import { initialCheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
-import { startCluster } from '../../fixtures/simulated-cluster.ts'
+import { startCluster, stockedCluster } from '../../fixtures/simulated-cluster.ts'
 import {
   createStateMachine,
   handle,
@@ -17,6 +19,7 @@ import {
   user,
   variant,
 } from '../../fixtures/stores.ts'
+import { sell } from '../ops/backup/bucket-shop.ts'
 
 function openShop() {
   const voter = createStateMachine()
@@ -74,6 +77,42 @@ test('an order and an account keep the field', () => {
   voter.run({ kind: 'account.password', user, previousHash: 'h1', passwordHash: 'h2' })
   expect(voter.shop.orders.get(orderId(1))).toMatchObject({ status: 'paid', origin: 'new' })
   expect(voter.shop.accounts.get(user)).toMatchObject({ passwordHash: 'h2', origin: 'new' })
+})
+
+test('the primary warns once of each field that a command drops, and of no other', async () => {
+  const cluster = await stockedCluster(1)
+  const { parts, stores } = cluster.hosts[0]!
+  const order = await sell(cluster)
+  const warn = vi.spyOn(parts.logger, 'warn')
+  const addField = (table: string, column: string, path: string) =>
+    stores.shop['connection'].run(`UPDATE ${table} SET ${column} = json_set(${column}, ?, 1)`, `$.${path}`)
+  const address = { id: 'home', name: 'Ada', country: 'DE' }
+  const stored = stores.shop.orders.get(order.id)!
+  stores.shop.addresses.putAddress(user, { ...address, city: 'Kiel' })
+  addField('members', 'json', 'rack')
+  addField('addresses', 'json', 'floor')
+  addField('orders', 'json', 'kept')
+  addField('orders', 'json', 'lines[0].origin')
+  addField('order_contacts', 'contact', 'title')
+
+  const member = describeSelf(parts)
+  const definition = parts.commands.get(declareMember)
+  const declare = definition.apply
+  using _apply = vi.spyOn(definition, 'apply').mockImplementation((...args) => {
+    const { addresses, orders } = stores.shop
+    addresses.putAddress(user, address)
+    orders.rewrite({ ...orders.get(order.id)!, lines: stored.lines }, null)
+    orders.setContact(stored)
+    return declare(...args)
+  })
+  const send = (zone: string) => parts.log.submit(declareMember, { member: { ...member, zone } })
+  await cluster.run(Promise.all([send('a'), send('b')]))
+  expect(warn.mock.calls.map(([data]) => data)).toMatchObject([
+    { table: 'members', key: [member.id], field: 'rack' },
+    { table: 'addresses', field: 'floor' },
+    { table: 'orders', field: 'lines.0.origin' },
+    { table: 'order_contacts', column: 'contact', field: 'title' },
+  ])
 })
 
 test('an order intent in a cart is refused, so it is not proposed without the field', () => {

@@ -15,7 +15,7 @@ import {
   type AppliedEntry,
 } from './commands.ts'
 import { isInEffect, type Feature } from './feature-level.ts'
-import { LostAttempts } from './lost-attempts.ts'
+import { LostAttempts, restartWaitMs } from './lost-attempts.ts'
 import { proposeRpc } from './messages.ts'
 import type { CommandResult } from './outcome.ts'
 import { WaiterMap } from './pending.ts'
@@ -122,6 +122,20 @@ export class LogClient {
     const { clock, raftDriver } = this.#options
     const { term, exclusiveFromMs } = this.#won
     return term === raftDriver.raft.term && clock.monotonicMs() >= exclusiveFromMs && this.isPrimary()
+  }
+
+  /**
+   * Returns whether this node is the primary and may start the commands of a background job. A job may be
+   * what ended the previous primary. So if the majority can't spare this node, jobs wait up to 15 seconds for
+   * a voter that has just gone. `CrashGuard` decides once it is back.
+   */
+  mayRunJobs(): boolean {
+    if (!this.isPrimary()) return false
+    const { failureDetector, primaryTracker } = this.#options
+    const voters = primaryTracker.voters()
+    const absent = voters.filter((id) => !failureDetector.alive(id))
+    const isSpare = voters.length - absent.length - 1 > voters.length / 2
+    return isSpare || absent.every((id) => (failureDetector.lastSeenMs(id) ?? Infinity) >= restartWaitMs)
   }
 
   /**

@@ -4,7 +4,7 @@ import { LruMap } from '../../util/lru.ts'
 
 const commandsMax = 10_000
 /** Long enough for a supervisor to restart a node, which then reports whether the request has ended it. */
-const holdMaxMs = 15_000
+export const restartWaitMs = 15_000
 /** How long the primary may take to hear that report, after this node has heard from the restarted one. */
 const reportDelayMs = 1_000
 
@@ -41,7 +41,7 @@ export class LostAttempts {
     if (last === undefined || last.term >= primary.term) return false
     const nowMs = this.#clock.monotonicMs()
     if (attempts.some((attempt) => !this.#isAlive(attempt.id)))
-      last.heldUntilMs = Math.min(nowMs + reportDelayMs, last.atMs + holdMaxMs)
+      last.heldUntilMs = Math.min(nowMs + reportDelayMs, last.atMs + restartWaitMs)
     return nowMs < last.heldUntilMs
   }
 }

@@ -60,7 +60,7 @@ type VoterQuery = { readonly kind: string }
 /** The dependencies of `LogClient` and `VoterReads`. */
 export type LogClientOptions = Environment & {
   rpc: RpcRouter
-  failureDetector: { alive(member: MemberId): boolean }
+  failureDetector: { alive(member: MemberId): boolean; lastSeenMs(member: MemberId): number | null }
   members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks
   currentActor: () => Actor | undefined

@@ -120,7 +120,7 @@ export const catalogModule = defineModule({
       problem: () => scrubber.problem(),
       reportCorruption: (reason) => scrubber.markDamaged(reason),
     })
-    const saleExpiry = { start: () => endDueSales(core, catalog) }
+    const saleExpiry = { start: () => endDueSales(core) }
     return { catalogReplicator, catalog, saleExpiry, imports: new ImportFinder(core) }
   },
 })

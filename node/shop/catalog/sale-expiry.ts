@@ -3,7 +3,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import type { CatalogService } from './catalog.ts'
+import { writeCatalog } from './commands.ts'
 import type { CatalogRows } from './rows.ts'
 
 const pollIntervalMs = 1_000
@@ -16,14 +16,15 @@ const author = 'Sale schedule'
  * While this node is the primary, sends an empty change for each product whose sale is due. The state machine
  * starts or ends the sale from the product as it then is, so a change that is late or repeated does no harm.
  */
-export function endDueSales(context: Core<CatalogRows>, catalog: CatalogService): void {
+export function endDueSales(context: Core<CatalogRows>): void {
   const { clusterTime, log, shop } = context
   const endDue = async (): Promise<void> => {
-    while (log.isPrimary()) {
+    while (log.mayRunJobs()) {
       const due = shop.products.listDueSales(formatInstant(getTrustedMs(clusterTime)), batchLimits)
       if (due.length === 0) return
       const changes = due.map((handle) => ({ op: 'merge', handle, fields: {}, ifMatch: '*' }) as const)
-      const { outcomes } = await catalog.change(changes, author)
+      // The body names no node, so that `CrashGuard` recognizes it on every primary.
+      const { outcomes } = await log.submit(writeCatalog, { changes, by: author })
       if (!outcomes.some(({ outcome }) => outcome === 'updated')) return
     }
   }

@@ -229,7 +229,7 @@ export class ErasureService {
   async #expireBuyers(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
     // After a restore, the retention period may be shorter than the one that staff had set.
-    while (log.isPrimary() && shop.orders.review.throughIndex() === null) {
+    while (log.mayRunJobs() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
       const issuedBefore = getRetentionCutoff(getTrustedMs(clusterTime), value)
       if (!shop.invoices.hasExpiredBuyers(issuedBefore)) return
@@ -241,7 +241,7 @@ export class ErasureService {
   async #continue(): Promise<void> {
     const { log, stores, logger } = this.#context
     try {
-      while (log.isPrimary() && stores.shop.erasures.nextJob() !== null)
+      while (log.mayRunJobs() && stores.shop.erasures.nextJob() !== null)
         await log.submit(continueErasure, {}, { waitLocal: true })
       await this.#expireBuyers()
     } catch (error) {

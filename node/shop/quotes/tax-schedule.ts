@@ -16,7 +16,7 @@ const pollIntervalMs = 1_000
 export function startScheduledRates(context: Core<QuoteRows>): void {
   const { clusterTime, log, shop } = context
   const startDue = async (): Promise<void> => {
-    if (!log.isPrimary()) return
+    if (!log.mayRunJobs()) return
     const { value: settings, revision } = shop.pricing.settings()
     const now = formatInstant(getTrustedMs(clusterTime))
     if (!settings.taxRates.some((rate) => isDue(rate, now))) return

@@ -71,7 +71,7 @@ export class ImageCopier {
   async #tick(): Promise<void> {
     const { log, shop } = this.#context
     await this.#record()
-    if (!log.isPrimary() || this.#isImportRunning()) return
+    if (!log.mayRunJobs() || this.#isImportRunning()) return
     if (hasRequests(shop)) {
       // Whoever asks again may have repaired a host.
       for (const host of this.#hosts.values()) host.reset()
@@ -95,7 +95,7 @@ export class ImageCopier {
     isNeeded: () => boolean,
   ): Promise<void> {
     const { clock, log } = this.#context
-    while (log.isPrimary() && !this.#isImportRunning() && isNeeded()) {
+    while (log.mayRunJobs() && !this.#isImportRunning() && isNeeded()) {
       await log.submit(step, {})
       await pause(clock, commandPauseMs)
     }

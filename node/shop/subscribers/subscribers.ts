@@ -174,7 +174,7 @@ export class SubscriberService {
   async #expire(): Promise<void> {
     const { log, shop, clusterTime, logger } = this.#context
     const before = formatInstant(Math.max(0, getTrustedMs(clusterTime) - requestLifetimeMs - dayMs))
-    if (!log.isPrimary() || shop.subscribers.listRequestedBefore(before, 1).length === 0) return
+    if (!log.mayRunJobs() || shop.subscribers.listRequestedBefore(before, 1).length === 0) return
     await log.submit(expireRequests, {}).catch((error: unknown) => {
       if (!isSoukError(error)) throw error
       logger.debug({ code: error.code }, 'failed to delete expired requests to subscribe; retrying')

@@ -11,7 +11,7 @@ const batchMax = 20
 export function expireUnpaidOrders(context: OrderContext): void {
   const { clusterTime, log, shop } = context
   const expireDue = async (): Promise<void> => {
-    while (log.isPrimary()) {
+    while (log.mayRunJobs()) {
       const due = shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax)
       const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
       if (!expired.includes(true)) return
@@ -24,7 +24,7 @@ export function expireUnpaidOrders(context: OrderContext): void {
 export function issueHeldInvoices(context: OrderContext): void {
   const { clusterTime, log, shop } = context
   const issueHeld = async (): Promise<void> => {
-    while (log.isPrimary() && !clusterTime.calendar().isDoubted) {
+    while (log.mayRunJobs() && !clusterTime.calendar().isDoubted) {
       const held = shop.invoices.listHeld(batchMax)
       const issued = await Promise.all(held.map((order) => log.submit(issueHeldInvoice, { order })))
       if (!issued.includes(true)) return

@@ -8,13 +8,15 @@ import { CrashGuard } from '../../../../node/core/state/crash-guard.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { application } from '../../../../node/modules.ts'
 import { writeCatalog } from '../../../../node/shop/catalog/commands.ts'
+import { ProductTable } from '../../../../node/shop/catalog/products-table.ts'
 import { placeOrder } from '../../../../node/shop/orders/commands.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
+import { pause } from '../../../../node/util/timing.ts'
 import { toRequest } from '../../../fixtures/log-entries.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { options, replace, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { handle, options, replace, temporaryDirectory } from '../../../fixtures/stores.ts'
 import { Killed } from '../../../sim/machines/disk.ts'
 import { sell } from '../../ops/backup/bucket-shop.ts'
 
@@ -74,6 +76,34 @@ test('a request that has ended two primaries reaches no third, and fails when th
   expect(await sell(cluster)).toMatchObject({ status: 'placed' })
   for (const host of cluster.hosts) host.start()
   await expect(send()).rejects.toMatchObject({ code: 'internal' })
+  expect(apply).toHaveBeenCalledTimes(2)
+})
+
+test('a job that ends each primary leaves a majority running, and then fails', async () => {
+  using listDue = vi.spyOn(ProductTable.prototype, 'listDueSales')
+  const cluster = await stockedCluster(3)
+  cluster.mayLog = /a command has failed/
+  using run = vi.spyOn(CrashGuard.prototype, 'run')
+  using apply = vi.spyOn(application.commands.get(writeCatalog), 'apply').mockImplementation((rows) => {
+    const host = cluster.up.find(({ parts }) => parts.shop === rows)!
+    const [{ fingerprint }] = run.mock.lastCall!
+    host.stores.local.setCrashes([{ fingerprint, atMs: host.running.clock.wallMs() }])
+    host.kill()
+    throw new Killed('out of memory')
+  })
+  listDue.mockReturnValue([handle('lamp')])
+  for (const count of [1, 2]) {
+    await cluster.poll('the job ends a primary', () => apply.mock.calls.length >= count)
+    await cluster.run(pause(cluster.up[0]!.running.clock, 10_000))
+    expect(cluster.up).toHaveLength(2)
+    expect(await sell(cluster)).toMatchObject({ status: 'placed' })
+    for (const host of cluster.hosts) host.start()
+  }
+  await cluster.poll('the job fails', () =>
+    cluster.up[0]!.api.cluster.view().condition.troubles.some(({ sentence }) =>
+      sentence.includes(`(${writeCatalog.kind}) failed`),
+    ),
+  )
   expect(apply).toHaveBeenCalledTimes(2)
 })
 

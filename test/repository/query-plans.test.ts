@@ -87,6 +87,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   for (const [table, { key }] of Object.entries(shop.layout.columns))
     shop.changesets.store([{ table, columns: key.join(), put: [], deleted: [key.map(() => 0)] }])
   shop.changesets.store([{ table: 'sold', columns: 'tag,log_index', put: [['tag', 1]] }])
+  Array.from(shop.droppedFields.find([], [{ table: 'orders', columns: 'log_index,json', put: [[1, '{}']] }]))
   for (const table of shop.ranges.tables()) {
     const keys = shop['connection']
       .all<{ pk: number }>(`PRAGMA table_info("${table}")`)

@@ -152,14 +152,6 @@ groups:
           summary: 'The backup bucket refuses requests or is unreachable. souk status shows the cause and the age of the newest copy.'
           runbook: /usr/share/souk/docs/operating/troubles/backup-failing.md
 
-      - alert: SoukBackupOld
-        expr: souk_backup_age_seconds / souk_backup_interval_seconds > 2
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'No node has taken a backup for twice the --backup-every interval. /cluster shows which one failed.'
-          runbook: /usr/share/souk/docs/operating/troubles/backup-failing.md
-
       - alert: SoukBackupIncomplete
         expr: increase(souk_backups_incomplete_total[1h]) > 0
         labels: { severity: warning }

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { readBackupKey } from '../../node/process/backup/backup-key.ts'
 import { isRecoveryFile } from '../../node/process/backup/recovery-file.ts'
 import { backupFlags, restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
@@ -35,7 +36,7 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     )
   const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/offline.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
-  const isBucket = source.startsWith('s3:') || isRecoveryFile(source)
+  const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()
   const facts = await verifyRestorable(source, flags, ports)

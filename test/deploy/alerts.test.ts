@@ -12,7 +12,8 @@ import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
 import { every } from '../../node/util/timing.ts'
-import { BackupDisk } from '../fixtures/backups.ts'
+import { takeBackup } from '../fixtures/backups.ts'
+import { isCopied } from '../fixtures/buckets.ts'
 import { listenLocally } from '../fixtures/listen.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
@@ -45,9 +46,8 @@ const path = join(root, 'deploy/alerts.yaml')
 const { groups } = parse(readFileSync(path, 'utf8')) as { groups: { rules: Rule[] }[] }
 const rules = groups.flatMap((group) => group.rules)
 
-/** Starts a shop whose first node takes scheduled backups. */
+/** Starts a shop that backs up to a bucket. */
 const startWatched = async (): Promise<TestShop> => {
-  const place = new BackupDisk()
   const bucket = new SimBucket()
   const stripe = new StripeConnection()
   const shop = await stockedShop({
@@ -55,15 +55,12 @@ const startWatched = async (): Promise<TestShop> => {
     https: () => withOwnCertificate({ notAfterMs: wallStartMs + 90 * dayMs }),
     stripe: stripe.gateway,
     backup: { bucket },
-    schedules: [{ everyMs: 20_000, keep: 1, storage: place }],
   })
-  await vi.waitFor(() => expect(place.files.length).toBe(1), waitMs)
+  await vi.waitFor(() => expect(isCopied(shop.cluster)).toBe(true), waitMs)
   buckets.set(shop, bucket)
-  backupDisks.set(shop, place)
   stripes.set(shop, stripe)
   return shop
 }
-const backupDisks = new WeakMap<TestShop, BackupDisk>()
 const buckets = new WeakMap<TestShop, SimBucket>()
 const stripes = new WeakMap<TestShop, StripeConnection>()
 
@@ -123,7 +120,10 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukOrdersWait: killAllButFirst,
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,
-  SoukBackupIncomplete: referToLostImage,
+  SoukBackupIncomplete: async (shop) => {
+    await referToLostImage(shop)
+    await takeBackup(shop.cluster.host('n1'))
+  },
   SoukCommandFailed: ({ cluster }) => {
     for (const { stores } of cluster.hosts) stores.shop.setFailedCommand('order.place')
   },
@@ -172,7 +172,6 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   },
   SoukBackupBehind: fillBucket,
   SoukBackupFails: fillBucket,
-  SoukBackupOld: (shop) => Object.assign(backupDisks.get(shop) as BackupDisk, { isFull: true }),
   SoukWebhookFails: async (shop) => {
     const { webhooks } = shop.app.node
     await webhooks.save('books', { url: 'https://books.example/', events: [], isOn: true })

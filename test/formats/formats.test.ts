@@ -27,7 +27,6 @@ import { fencingRecordSchema, helloSchema, proofSchema } from '../../node/core/n
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { entryDataSchema } from '../../node/core/state/entry.ts'
 import { application } from '../../node/modules.ts'
-import { beaconSchema } from '../../node/ops/backup/beacons.ts'
 import {
   createKey,
   formatFencingPrefix,
@@ -271,7 +270,6 @@ describe('formats', () => {
     const schemas = toEntries({
       summary: summarySchema,
       cart: cartCopySchema,
-      beacon: beaconSchema,
       entry: entrySchema,
       erasure: erasureSchema,
       fencing: fencingRecordSchema,

@@ -2,10 +2,9 @@
  * An operator is told of a dead host and a damaged backup: by e-mail, a probe, a heartbeat and exit codes.
  */
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { findNewestBackup } from '../../node/process/backup/backup-directory.ts'
 import { startServer } from '../fixtures/local-server.ts'
 import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { TestSmtpServer } from '../fixtures/smtp-server.ts'
@@ -74,7 +73,7 @@ test('the owner is told of a lost quorum, of its end, and of a damaged backup', 
       statusz: 503,
       readyz: 200,
     })
-    expect(await run('backup', 'verify', backups, '--backup-every', '1s')).toMatchObject({
+    expect(await run('backup', 'verify', backups, '--max-age', '1s')).toMatchObject({
       code: 1,
       stdout: expect.stringContaining('can be restored, but is stale'),
     })
@@ -90,7 +89,7 @@ test('the owner is told of a lost quorum, of its end, and of a damaged backup', 
     await until(
       'a flipped bit is found',
       async () => {
-        const path = findNewestBackup(backups)!
+        const path = globSync(join(backups, 'shops/*/*/part/*')).toSorted().at(-1)!
         if (!flipped.has(path))
           writeFileSync(
             path,

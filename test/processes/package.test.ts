@@ -124,8 +124,10 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   expect(await registration.text()).toContain('too easy to guess')
   await request('/api/admin/month-end')
   await command('export', 'orders')
-  // A node takes one backup at a time.
-  await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)
+  await until(
+    'a scheduled backup exists',
+    () => globSync('backups/shops/*/*/full/*', { cwd: directory }).length > 0,
+  )
   await command('backup', 'shop.backup')
   await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored', '--copy')
   node.kill()

@@ -196,7 +196,6 @@ export const pureFiles = [
   'core/log/outcome',
   'core/state/scrubber/verdict',
   'core/state/state-digest',
-  'ops/backup/scheduler-choice',
   'shop/carts/guest-expiry',
   'shop/carts/pricing',
   'shop/catalog/apply-broadcast',

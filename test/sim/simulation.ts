@@ -147,11 +147,8 @@ class Simulation {
     const desk = new Client(this.cluster, random.fork('desk'), this.tally)
     this.officer = new PrivacyOfficer(this.cluster, desk, random.fork('officer'), this.shoppers)
     this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
-    // `BackupClient` takes the backups. With this interval, the nodes only record erasures and look for
-    // beacons.
-    for (const host of this.cluster.hosts)
-      host.schedule = { everyMs: Infinity, keep: 1, storage: this.scene.backupDisk }
     const bucket = attachFaultyBucket(this.cluster)
+    this.scene.bucket = bucket
     this.bucket = bucket && new BucketChecker(this.cluster, this.invariants, bucket)
     const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
     this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))

@@ -66,22 +66,16 @@ export class BackupService {
     rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
 
-  /** Whether a result of `take` is being read. */
-  get isTaking(): boolean {
-    return this.#isTaking
-  }
-
   /**
-   * Returns a backup file as a stream that is produced while it is read. `onIndex` gets the last log entry in
-   * it.
+   * Returns a backup file as a stream that is produced while it is read.
    * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the
    * applied index.
    */
-  async take(onIndex?: (index: LogIndex) => void): Promise<AsyncIterable<Uint8Array>> {
+  async take(): Promise<AsyncIterable<Uint8Array>> {
     this.#assertIdle()
     // Check for a quorum now, so that the request can fail before the backup starts streaming.
     await this.#context.log.query(appliedIndexQuery, {})
-    return this.#stream(onIndex)
+    return this.#stream()
   }
 
   /**
@@ -131,22 +125,21 @@ export class BackupService {
     throw new SoukError('overloaded', 'this node is already taking a backup', {}, { retryAfterSeconds: 60 })
   }
 
-  async *#stream(onIndex?: (index: LogIndex) => void): AsyncGenerator<Uint8Array> {
+  async *#stream(): AsyncGenerator<Uint8Array> {
     this.#assertIdle()
     this.#isTaking = true
     try {
-      yield* encodeBackup(this.#parts(onIndex))
+      yield* encodeBackup(this.#parts())
     } finally {
       this.#isTaking = false
     }
   }
 
-  async *#parts(onIndex?: (index: LogIndex) => void): AsyncGenerator<Part> {
+  async *#parts(): AsyncGenerator<Part> {
     const { clusterTime, snapshots } = this.#context
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
     const { voter, snapshot, sizeBytes, ...described } = await this.#openAtVoter()
-    onIndex?.(described.index)
     const atMs = getTrustedMs(clusterTime)
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let images = 0

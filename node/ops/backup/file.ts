@@ -20,7 +20,6 @@ const magic = Buffer.from('soukbak')
 const fileHeader = Buffer.of(...magic, formatVersion)
 const kinds = ['digest', 'carts', 'shop', 'summary', 'image'] as const
 const headerSizeBytes = 5
-const digestSizeBytes = 32
 /**
  * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt
  * length field from exhausting memory.
@@ -94,22 +93,6 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
     yield part.bytes
   }
   yield encodeDigestPart(digest)
-}
-
-/** Reads a backup file of any release, and returns whether it ends with the checksum of its other bytes. */
-export async function matchesDigest(
-  pieces: AsyncIterable<Uint8Array>,
-): Promise<{ readonly isIntact: boolean; readonly sizeBytes: number }> {
-  const digest = createHash('sha256')
-  let tail = Buffer.alloc(0)
-  let sizeBytes = 0
-  for await (const piece of pieces) {
-    const bytes = Buffer.concat([tail, piece])
-    tail = bytes.subarray(-headerSizeBytes - digestSizeBytes)
-    digest.update(bytes.subarray(0, bytes.byteLength - tail.byteLength))
-    sizeBytes += piece.byteLength
-  }
-  return { isIntact: tail.equals(encodeDigestPart(digest)), sizeBytes }
 }
 
 function corruptBackup(reason: string): SoukError {

@@ -57,14 +57,8 @@ export const backupCartsRpc = rpc('backup-carts', {
 /** The most abandoned timelines or backup files that a member reports. */
 export const abandonedMax = 3
 
-/**
- * The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a
- * backup.
- */
-export const backupHeartbeat = fields(heartbeatSchema, {
-  backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
-  abandonedFiles: z.array(text().max(100)).max(abandonedMax).optional(),
-})
+/** The `location` of a member's backup directory, or null if the member can't read it. */
+export const directoryHeartbeat = fields(heartbeatSchema, { backupDirectory: hash.nullish() })
 
 const bucketReportSchema = z.object({
   /** A hash of the bucket's URL. Members with different buckets ignore each other. */
@@ -84,12 +78,12 @@ const bucketReportSchema = z.object({
 /** What a member knows about its bucket. */
 export type BucketReport = z.infer<typeof bucketReportSchema>
 
-/** The report of a member whose `--backup-to` is a bucket. */
+/** The report of a member with `--backup-to`. */
 export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })
 
 const damageSchema = z.object({
   reason: text().max(300),
-  /** The key of the damaged object or the name of the damaged file, or null if something is missing. */
+  /** The key of the damaged object, or null if something is missing. */
   name: text().max(300).nullable(),
   foundAtMs: index,
   /** When the newest state could be restored again, or null until then. */

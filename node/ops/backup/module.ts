@@ -6,7 +6,7 @@ import { eventsModule } from '../../shop/events/module.ts'
 import { imagesModule } from '../../shop/images/module.ts'
 import { ordersModule } from '../../shop/orders/module.ts'
 import { BackupService } from './backups.ts'
-import { BeaconExchange } from './beacons.ts'
+import { DirectoryMonitor } from './bucket/directory.ts'
 import { guardBucket, watchBucket } from './bucket/fencing.ts'
 import { BucketPeers } from './bucket/peers.ts'
 import type { BucketSettings } from './bucket/port.ts'
@@ -16,24 +16,22 @@ import { BucketWriter } from './bucket/writer.ts'
 import { BackupDamage } from './damage.ts'
 import {
   backupCartsRpc,
-  backupHeartbeat,
   backupOpenRpc,
   bucketHeartbeat,
   damageHeartbeat,
+  directoryHeartbeat,
 } from './messages.ts'
-import { BackupScheduler, type ScheduleSettings } from './schedule.ts'
 
-/** Where this node backs up to: a directory (`schedule`), a bucket (`continuous`), or neither. */
+/** Where this node backs up to, if anywhere. */
 export type BackupPorts = {
-  readonly schedule?: ScheduleSettings | null
   readonly continuous?: BucketSettings | null
 }
 
-/** Online backups of the whole shop: on demand, on a schedule, and continuously. */
+/** Online backups of the whole shop: on demand, and continuously. */
 export const backupModule = defineModule({
   name: 'backup',
   needs: [catalogModule, imagesModule, cartsModule, accountsModule, ordersModule, eventsModule],
-  fields: [backupHeartbeat, bucketHeartbeat, damageHeartbeat],
+  fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   digest: null,
   snapshotStats: {
@@ -50,23 +48,9 @@ export const backupModule = defineModule({
     backups_failed_total: 'Scheduled backups that failed.',
     backups_incomplete_total: 'Backups that lack images, or the carts of an unresponsive member.',
   },
-  create: (core, services, { schedule = null, continuous = null }: BackupPorts) => {
+  create: (core, services, { continuous = null }: BackupPorts) => {
     const backups = new BackupService({ ...core, ...services })
-    const backupDamage = new BackupDamage(core, schedule !== null || continuous !== null)
-    const backupScheduler = new BackupScheduler({
-      ...core,
-      backups,
-      backupDamage,
-      schedule,
-      erased: services.users.erased,
-    })
-    core.metrics.collect(({ gauge }) => {
-      const age = backupScheduler.age()
-      if (age === null) return
-      gauge('backup_age_seconds', 'Age of the newest scheduled backup of any member.', age.ageMs / 1_000)
-      gauge('backup_interval_seconds', 'Interval between scheduled backups.', age.everyMs / 1_000)
-    })
-    const beacons = new BeaconExchange({ ...core, store: schedule?.storage ?? null })
+    const backupDamage = new BackupDamage(core, continuous !== null)
     const progress = new BucketProgress(core)
     const tasks = new TaskStates(core.clock)
     const peers = new BucketPeers(core, continuous?.bucket ?? null, progress, tasks)
@@ -102,8 +86,7 @@ export const backupModule = defineModule({
     return {
       backups,
       backupDamage,
-      backupScheduler,
-      beacons,
+      backupDirectory: new DirectoryMonitor(core, continuous, peers),
       bucketProgress: progress,
       bucketPeers: peers,
       bucketWriter,

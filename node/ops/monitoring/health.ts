@@ -37,7 +37,7 @@ export type HealthIssue = {
     | 'failed-command'
     | 'wrong-clock'
     | 'backup-behind'
-    | 'backup-overdue'
+    | 'backup-unshared'
     | 'backup-damaged'
     | 'backup-repaired'
     | 'mail-failing'
@@ -122,8 +122,8 @@ export type HealthInput = {
   /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
   readonly doubtedDates?: DoubtedDates | undefined
   readonly bucket?: BucketStatus | null
-  /** The members whose backups fail while one is overdue. */
-  readonly failingBackups?: readonly string[]
+  /** The members that don't see the same backup directory as the others. */
+  readonly unsharedBackups?: readonly string[]
   /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
   readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
   readonly backupDamage?: Damage | null
@@ -158,7 +158,7 @@ export function computeHealth(input: HealthInput): Health {
     findVoterShortage(input),
     findBackupDamage(input),
     findBackupLag(input),
-    findOverdueBackup(input),
+    findUnsharedBackup(input),
     findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
@@ -382,15 +382,13 @@ function findBackupRepair({ backupDamage: damage = null }: HealthInput): HealthI
   }
 }
 
-function findOverdueBackup({ failingBackups: nodes = [] }: HealthInput): HealthIssue | null {
+function findUnsharedBackup({ unsharedBackups: nodes = [] }: HealthInput): HealthIssue | null {
   if (nodes.length === 0) return null
   return {
-    kind: 'backup-overdue',
+    kind: 'backup-unshared',
     nodes,
-    sentence: `A backup is overdue: it failed at ${formatList(nodes, 'and')}.`,
-    remedy:
-      'Check that --backup-to responds and has space. ' +
-      'The log says more, and each node retries every ten minutes.',
+    sentence: `The backup directory is not shared with ${formatList(nodes, 'and')}.`,
+    remedy: 'Mount the same directory at --backup-to on every host, or use an s3:// URL.',
   }
 }
 

@@ -24,7 +24,7 @@ export const issuePages = {
   'wrong-clock': 'troubles/clock-jump',
   'backup-abandoned': 'troubles/other-backups',
   'backup-behind': 'troubles/backup-failing',
-  'backup-overdue': 'troubles/backup-failing',
+  'backup-unshared': 'troubles/backup-failing',
   'backup-damaged': 'troubles/backup-damaged',
   'backup-repaired': 'troubles/backup-damaged',
   'mail-failing': 'troubles/email-failing',

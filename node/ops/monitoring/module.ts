@@ -46,12 +46,12 @@ export const monitoringModule = defineModule({
   rpcs: [clusterEventsRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupScheduler, bucketPeers, certificates }) => {
+  create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }) => {
     provideSelfReport(core)
     const status = new StatusReporter({
       ...core,
       backupDamage,
-      backupScheduler,
+      backupDirectory,
       bucketPeers,
       certificates,
     })

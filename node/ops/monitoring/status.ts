@@ -8,9 +8,9 @@ import { cartsHeartbeat } from '../../shop/carts/messages.ts'
 import type { OrderTable } from '../../shop/orders/orders-table.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
+import type { DirectoryMonitor } from '../backup/bucket/directory.ts'
 import type { BucketPeers } from '../backup/bucket/peers.ts'
 import type { BackupDamage } from '../backup/damage.ts'
-import type { BackupScheduler } from '../backup/schedule.ts'
 import type { CertificateService } from '../certificates/certificates.ts'
 import {
   collectReports,
@@ -33,7 +33,7 @@ export type MemberStatus = ReturnType<StatusReporter['member']>
 export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
-  readonly backupScheduler: Pick<BackupScheduler, 'listFailing' | 'listAbandoned'>
+  readonly backupDirectory: Pick<DirectoryMonitor, 'listUnshared' | 'abandonedFiles'>
   readonly backupDamage: Pick<BackupDamage, 'latest'>
   readonly certificates: CertificateService
   readonly bucketPeers: Pick<BucketPeers, 'status' | 'listAbandoned'>
@@ -165,12 +165,10 @@ export class StatusReporter {
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
       bucket: this.#options.bucketPeers.status(),
-      failingBackups: this.#options.backupScheduler
-        .listFailing()
-        .flatMap((id) => members.get(id)?.node ?? []),
+      unsharedBackups: this.#options.backupDirectory.listUnshared(),
       abandoned: {
         clusters: this.#options.bucketPeers.listAbandoned(),
-        files: this.#options.backupScheduler.listAbandoned(),
+        files: this.#options.backupDirectory.abandonedFiles,
       },
       backupDamage: this.#options.backupDamage.latest(),
       added: this.#checks.flatMap((check) => check()),

@@ -6,8 +6,8 @@ import { hashBucketUrl } from '../../ops/backup/bucket/status.ts'
 import { verifyBackup } from '../../ops/backup/file.ts'
 import type { S3Flags } from '../flags/backup-flags.ts'
 import { RestoreWorkspace } from '../recovery/restore-workspace.ts'
-import { findNewestBackupAtMs } from './backup-directory.ts'
 import { openBackupFile, openSource } from './backup-source.ts'
+import { findNewestBackupAtMs } from './old-files.ts'
 
 /**
  * The time of the newest state in a backup. A bucket has the `location` that the status of its shop shows.
@@ -39,5 +39,6 @@ export async function readBackupDate(
     for (const backup of full) atMs = Math.max(atMs, backup.atMs, backup.changedAtMs)
     for (const segment of log) atMs = Math.max(atMs, segment.atMs)
   }
-  return { kind: 'bucket', atMs, location: hashBucketUrl(opened.current.url) }
+  const location = hashBucketUrl((await opened.directory?.findId()) ?? opened.current.url)
+  return { kind: 'bucket', atMs, location }
 }

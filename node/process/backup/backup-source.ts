@@ -1,6 +1,6 @@
 /** Finds the backup that a command names: a bucket, a file, a directory, or that of a recovery file. */
 
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs'
+import { closeSync, createReadStream, globSync, openSync, readSync, statSync } from 'node:fs'
 import { createFileReader } from '../../core/state/snapshots/jobs.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
 import type { OpenFile } from '../../ops/backup/file.ts'
@@ -10,7 +10,9 @@ import { UsageError } from '../flags/command-line.ts'
 import { trustAuthorities } from '../network/extra-ca.ts'
 import type { RestoreWorkspace } from '../recovery/restore-workspace.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
+import { DirectoryBucket } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
+import { findNewestBackup } from './old-files.ts'
 import { isRecoveryFile, readRecoveryFile } from './recovery-file.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts'
@@ -25,9 +27,19 @@ type BucketSource = {
   readonly versioned: Bucket
   /** Returns whether `versioned` could not list versions. */
   lacksVersions(): boolean
+  readonly directory?: DirectoryBucket
 }
-/** A file or a directory. */
+/** A file, or a directory that has only the backup files of an earlier release. */
 type PathSource = { readonly kind: 'path'; readonly path: string; readonly key: BackupKey | null }
+
+function openPath(path: string, key: BackupKey | null): BucketSource | PathSource {
+  const hasOnlyFiles = (): boolean =>
+    findNewestBackup(path) !== null && globSync('shops/*/*/full/*', { cwd: path }).length === 0
+  if (!statSync(path).isDirectory() || hasOnlyFiles()) return { kind: 'path', path, key }
+  const directory = new DirectoryBucket(path)
+  const bucket = encryptBucket(directory, key)
+  return { kind: 'bucket', current: bucket, versioned: bucket, lacksVersions: () => false, directory }
+}
 
 /**
  * Opens a backup. The settings of a recovery file apply where no flag is given.
@@ -42,7 +54,7 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
   trustAuthorities(settings['NODE_EXTRA_CA_CERTS'])
   const key = readBackupKey(isRecovery ? source : flags.backupKeyFile)
   const address = parseBucketUrl(location)
-  if (address === null) return { kind: 'path', path: location, key }
+  if (address === null) return openPath(location, key)
   const service = {
     s3Endpoint: flags.s3Endpoint ?? settings['SOUK_S3_ENDPOINT'] ?? null,
     s3Region: flags.s3Region ?? settings['SOUK_S3_REGION'] ?? null,

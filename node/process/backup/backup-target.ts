@@ -1,6 +1,7 @@
 /** Opens what `--backup-to` names. */
 
 import { randomUUID } from 'node:crypto'
+import { join } from 'node:path'
 import { checkEncryption, listBucket } from '../../ops/backup/bucket/keys.ts'
 import { isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
 import type { BackupPorts } from '../../ops/backup/module.ts'
@@ -14,10 +15,11 @@ import { SoukError } from '../../util/errors.ts'
 import type { S3Flags } from '../flags/backup-flags.ts'
 import { UsageError } from '../flags/command-line.ts'
 import type { NodeFlags } from '../flags/flags.ts'
-import { BackupDirectory, findAbandonedFiles, listBeaconClusters } from './backup-directory.ts'
 import { readBackupKey } from './backup-key.ts'
 import { openSource } from './backup-source.ts'
+import { DirectoryBucket, hasObjects } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
+import { findAbandonedFiles } from './old-files.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { readS3Credentials } from './s3-credentials.ts'
 
@@ -33,8 +35,8 @@ export function openBackupTarget(flags: NodeFlags): BackupTarget {
   const { to, ...settings } = flags.backups
   const key = readBackupKey(flags.backupKeyFile)
   if (typeof to === 'string') {
-    const storage = new BackupDirectory(to, flags.nodeConfig.node, { key })
-    return { ports: { schedule: { ...settings, storage } } }
+    const directory = new DirectoryBucket(to, { stateFile: join(flags.data, 'backup-directory') })
+    return { ports: { continuous: { ...settings, directory, bucket: encryptBucket(directory, key) } } }
   }
   const bucket = new S3Bucket(to, flags, readS3Credentials(flags.s3CredentialsFile))
   const reload = (): void => bucket.replaceCredentials(readS3Credentials(flags.s3CredentialsFile))
@@ -50,12 +52,16 @@ export async function compareWithBackup(
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
   const source = openSource(flags.backupTo!, flags)
-  if (source.kind === 'bucket') return await compareWithBucket(source.versioned, survivor)
+  if (source.kind === 'bucket') {
+    const path = source.directory?.url
+    if (path !== undefined && !hasObjects(path))
+      throw new SoukError('storage-failed', `${path} holds no backup, so it may not be mounted`)
+    return await compareWithBucket(source.versioned, survivor)
+  }
   const reachIndex = survivor.committedIndex ?? 0
   const covered = toCovered(survivor, reachIndex)
   const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
-  const clusters = listBeaconClusters(source.path, survivor.origin)
-  return { reachIndex, clusters, lacks, catchUp: async () => null }
+  return { reachIndex, clusters: {}, lacks, catchUp: async () => null }
 }
 
 /**

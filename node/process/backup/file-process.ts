@@ -5,6 +5,7 @@
  */
 
 import { spawn, type ChildProcess } from 'node:child_process'
+import { SoukError } from '../../util/errors.ts'
 
 /**
  * The child's program: `node:fs/promises` over IPC. It kills itself when the node ends, because exiting waits
@@ -16,33 +17,39 @@ const script = `
     await using file = await fs.open(path, 'r')
     await file.sync()
   }
-  const read = async (path, position, length) => {
-    await using file = await fs.open(path, 'r')
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), { position })
-    return buffer.subarray(0, bytesRead)
-  }
+  // NFS reports a file that another host has deleted as stale.
+  const ifMissing = (value, codes = ['ENOENT', 'ESTALE']) => (error) =>
+    codes.includes(error.code) ? value : Promise.reject(error)
+  const read = (path) => fs.readFile(path).catch(ifMissing(null))
+  const joinNames = (path) => fs.readdir(path).then((names) => names.join('/'), ifMissing('', ['ENOENT']))
+  const stat = (path, name) => fs.stat(path + '/' + name).then(
+    (found) => [{ name, sizeBytes: found.size, modifiedAtMs: found.mtimeMs, isFolder: found.isDirectory() }],
+    ifMissing([]),
+  )
+  const statAll = async (path, names) => (await Promise.all(names.map((name) => stat(path, name)))).flat()
   process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
   process.on('message', ({ id, method, args }) =>
-    ({ fsync, read }[method] ?? fs[method])(...args).then(
+    ({ fsync, read, joinNames, statAll }[method] ?? fs[method])(...args).then(
       (value) => process.send({ id, value }),
-      ({ message, code }) => process.send({ id, error: { message, code } }),
+      ({ message }) => process.send({ id, error: { message } }),
     ))`
 
-type WriteOptions = { readonly mode: number; readonly flag?: 'a' | 'wx'; readonly flush?: boolean }
+type WriteOptions = { readonly mode: number; readonly flush: true }
+type FileStatus = { name: string; sizeBytes: number; modifiedAtMs: number; isFolder: boolean }
 
-/**
- * The operations of the child: those of `node:fs/promises` that take paths, and `fsync` and `read` by path.
- */
+/** The operations of the child: some of `node:fs/promises`, and those that `script` adds. */
 type Operations = {
   fsync(path: string): void
-  mkdir(path: string, options: { readonly recursive: true; readonly mode: number }): unknown
-  read(path: string, position: number, sizeBytes: number): Uint8Array
-  readFile(path: string, encoding: 'utf8'): string
-  readdir(path: string): string[]
+  mkdir(path: string, options: { readonly recursive: true; readonly mode: number }): string | undefined
+  /** Returns null if there is no such file. */
+  read(path: string): Uint8Array | null
+  /** Returns a folder's names, joined by slashes: 50,000 strings would take too long to receive. */
+  joinNames(path: string): string
   rename(from: string, to: string): void
   rm(path: string, options: { readonly force: true }): void
-  stat(path: string): { readonly size: number }
+  /** Leaves out the names that don't exist. */
+  statAll(path: string, names: readonly string[]): FileStatus[]
   writeFile(path: string, data: string | Uint8Array, options: WriteOptions): void
 }
 
@@ -64,7 +71,7 @@ export class FileProcess {
 
   /**
    * Runs one operation.
-   * @throws The system's error with its `code`, or an error without one if the file system hangs.
+   * @throws `storage-failed`
    */
   async run<Method extends keyof Operations>(
     method: Method,
@@ -72,7 +79,7 @@ export class FileProcess {
   ): Promise<ReturnType<Operations[Method]>> {
     const child = (this.#child ??= this.#start())
     // The kernel may be unable to end a process in a hung call. Don't pile up more of them.
-    if (child.killed) throw new Error('the file system does not respond')
+    if (child.killed) throw new SoukError('storage-failed', 'the file system does not respond')
     const id = (this.#lastId += 1)
     const response = Promise.withResolvers<unknown>()
     this.#pending.set(id, response)
@@ -83,6 +90,8 @@ export class FileProcess {
     try {
       child.send({ id, method, args })
       return (await response.promise) as ReturnType<Operations[Method]>
+    } catch (error) {
+      throw new SoukError('storage-failed', (error as Error).message)
     } finally {
       clearTimeout(timer)
       this.#pending.delete(id)
@@ -109,7 +118,7 @@ export class FileProcess {
     child.on('exit', () => onEnd(new Error('the process for file operations has ended')))
     child.on('message', ({ id, value, error }: Response) => {
       if (error === undefined) this.#pending.get(id)?.resolve(value)
-      else this.#pending.get(id)?.reject(Object.assign(new Error(error.message), error))
+      else this.#pending.get(id)?.reject(new Error(error.message))
     })
     child.unref()
     child.channel?.unref()

@@ -52,9 +52,7 @@ export type S3Flags = FlagValues<typeof s3Flags>
 export const backupFlags = {
   'backup-to': {
     value: 'DIR_OR_URL',
-    help:
-      's3://BUCKET/PREFIX for continuous backup, or a directory for scheduled backups, ' +
-      'preferably on another disk',
+    help: 'where to back up continuously: s3://BUCKET/PREFIX, or a directory that all hosts share',
     optional: true,
   },
   'backup-every': {

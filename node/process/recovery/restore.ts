@@ -1,7 +1,6 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
 
 import { statSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../../core/log/calendar.ts'
 import { listBucket, type Listing } from '../../ops/backup/bucket/keys.ts'
@@ -12,10 +11,10 @@ import { restore, type RestorePorts, type RestoringStores } from '../../ops/back
 import { minuteMs } from '../../util/durations.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { formatCount } from '../../util/format-count.ts'
-import type { ClusterId } from '../../util/ids.ts'
-import { findNewestBackup, listBeaconClusters, readErasedIds } from '../backup/backup-directory.ts'
 import type { BackupKey } from '../backup/backup-key.ts'
 import { openBackupFile, openSource } from '../backup/backup-source.ts'
+import { readBesideFile } from '../backup/beside-file.ts'
+import { findNewestBackup } from '../backup/old-files.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from '../flags/backup-flags.ts'
 import { UsageError, type FlagValues } from '../flags/command-line.ts'
 import { getImageDirectory, createImageWriter } from '../storage/image-directory.ts'
@@ -80,13 +79,12 @@ export async function restoreFile(
   const backup = verifyBackup(await openBackupFile({ path, key }, workspace, files))
   const facts = describeBackup(backup.summary, ports.nowMs)
   if (directory === null) return facts
-  const erased = readErasedIds(dirname(path))
-  const listReplaced = (origin: ClusterId) => listBeaconClusters(dirname(path), origin)
+  const { notes, ...later } = await readBesideFile(path, key)
   const storeImage = createImageWriter(getImageDirectory(workspace.directory))
-  const stores = restore(backup, workspace.directory, { ...ports, erased, storeImage, listReplaced })
-  const nextSteps = closeRestored(stores, erased.length)
+  const stores = restore(backup, workspace.directory, { ...ports, ...later, storeImage })
+  const nextSteps = closeRestored(stores, later.erased.length)
   workspace.commit()
-  return [...facts, ...nextSteps]
+  return [...facts, ...notes, ...nextSteps]
 }
 
 /** Returns the path of a file, or of a directory's newest backup. */
@@ -193,7 +191,7 @@ export async function restoreFrom(
   if (opened.kind === 'path') {
     if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
       throw new UsageError(
-        '--to, --cluster and --allow-incomplete need an s3:// URL: a file holds one moment',
+        '--to, --cluster and --allow-incomplete need an s3:// URL or a backup directory: a file holds one moment',
       )
     return await restoreFile(findFile(opened.path), flags.data, ports, opened.key)
   }

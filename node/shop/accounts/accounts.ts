@@ -3,7 +3,6 @@ import type { CommandDefinition } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { CancelTimer } from '../../util/clock.ts'
-import { Emitter } from '../../util/emitter.ts'
 import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
 import {
   createAccountId,
@@ -11,7 +10,6 @@ import {
   isGuest,
   type CommandId,
   type LogIndex,
-  type OrderId,
   type UserId,
 } from '../../util/ids.ts'
 import { backoffMs } from '../../util/timing.ts'
@@ -80,14 +78,12 @@ export class UserService {
   readonly #carts: CartService
   readonly #revocations: Revocations
   readonly #mergeTimers = new Map<string, CancelTimer>()
-  /** Emitted after this node has deleted an erased user's data, or has learned that an order was erased. */
-  readonly erased = new Emitter<[id: UserId | OrderId]>()
 
   constructor(context: AccountContext, carts: CartService) {
     this.#context = context
     this.#carts = carts
     this.#revocations = new Revocations(context)
-    followRevocations(context, { erase: (user) => carts.erase(user), erased: this.erased })
+    followRevocations(context, carts)
     const { accounts, emailChanges } = context.stores.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))

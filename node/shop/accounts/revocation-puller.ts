@@ -1,8 +1,7 @@
 import { pageEnd } from '../../core/log/change-puller.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { writeDurably } from '../../core/sqlite/group-commit.ts'
-import type { Emitter } from '../../util/emitter.ts'
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revocationsMemberList, revocationChanges } from './messages.ts'
 
@@ -28,7 +27,6 @@ type Stores = AccountContext['stores']
 type Eraser = {
   /** Permanently deletes all local data of a user. */
   erase(user: UserId): Promise<void>
-  readonly erased: Emitter<[id: UserId | OrderId]>
 }
 
 /** Pulls session revocations and erasures to every member, including non-voters, which store no accounts. */
@@ -61,7 +59,6 @@ async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise
     })
   const users = [...new Set(erased.map(({ user }) => user))]
   await Promise.all(users.map((user) => eraser.erase(user)))
-  for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) eraser.erased.emit(id)
   const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
   await writeDurably(local, () => {
     if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)

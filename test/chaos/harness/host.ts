@@ -94,7 +94,7 @@ export class Host {
   }
 
   get backupDirectory(): string {
-    return join(this.#options.directory, `${this.name}-backups`)
+    return join(this.#options.directory, 'backups')
   }
 
   get logFile(): string {

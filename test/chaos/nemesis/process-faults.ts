@@ -1,6 +1,6 @@
 /** Faults of the processes, disks and clocks of nodes. */
 
-import { rmSync } from 'node:fs'
+import { globSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { command } from '../harness/abilities.ts'
 import type { Host } from '../harness/host.ts'
@@ -112,17 +112,17 @@ async function deleteFiles(scene: Scene): Promise<boolean> {
 }
 
 /**
- * Opening a named pipe blocks, as a hung mount does. Each erasure then leaves one more call of every node
- * waiting.
+ * Opening a named pipe blocks, as a hung mount does. Each check for fencing records then leaves more calls
+ * waiting, until no thread is left for an upload.
  */
 async function hangBackups(scene: Scene): Promise<boolean> {
   const { cluster, random } = scene
-  const lists = cluster.hosts.map(({ name, backupDirectory }) =>
-    join(backupDirectory, `erased-accounts-${name}.txt`),
-  )
+  const [shop] = globSync(join(cluster.hosts[0]!.backupDirectory, 'shops/*'))
+  if (shop === undefined) return false
+  const pipes = Array.from({ length: 8 }, () => join(shop, 'fencing', `hung-${random.below(1e9)}`))
   return await scene.fault('hung backup directory', [], async () => {
-    for (const list of lists) rmSync(list, { force: true })
-    await command('mkfifo', ...lists)
+    mkdirSync(join(shop, 'fencing'), { recursive: true })
+    await command('mkfifo', ...pipes)
     for (let count = 0; count < erasuresPerHang; count += 1) {
       const json = { email: `erased-${random.below(1e9)}@example.test`, password: 'correct horse battery' }
       const { url } = random.pick(cluster.live)
@@ -132,7 +132,7 @@ async function hangBackups(scene: Scene): Promise<boolean> {
     }
     await scene.sleepInAnyRange(pausedMs)
     // Pending calls stay blocked until they time out, also while other faults stop and start the nodes.
-    for (const list of lists) rmSync(list)
+    for (const pipe of pipes) rmSync(pipe)
   })
 }
 

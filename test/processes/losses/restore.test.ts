@@ -1,10 +1,10 @@
 // @module-tag gate
 
-/** A cluster loses all disks under load, and is restored from its last scheduled backup. */
+/** A cluster loses all disks under load, and is restored from its backup directory. */
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { readdirSync, rmSync } from 'node:fs'
+import { globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
@@ -52,17 +52,12 @@ class Buyer {
   }
 }
 
-function newestBackup(directory: string): string {
-  return (
-    readdirSync(directory)
-      .filter((name) => name.endsWith('.backup'))
-      .toSorted()
-      .at(-1) ?? ''
-  )
+function newestBackup(directory: string): string | undefined {
+  return globSync('shops/*/*/full/*', { cwd: directory }).toSorted().at(-1)
 }
 
 /** Waits for a backup that started after this call. */
-async function nextBackup(directory: string): Promise<string> {
+async function nextBackup(directory: string): Promise<void> {
   let name = newestBackup(directory)
   // The first new backup may have started before the call.
   for (let count = 0; count < 2; count += 1) {
@@ -72,7 +67,6 @@ async function nextBackup(directory: string): Promise<string> {
       return newest === before ? null : newest
     })
   }
-  return join(directory, name)
 }
 
 async function exportedOrders(cluster: TestCluster, api: ApiClient): Promise<Order[]> {
@@ -99,13 +93,16 @@ test('with all disks lost under load, a restore has backed-up orders once, carts
     await until('something was sold', () => buyers.every(({ placed }) => placed.length > 2))
 
     const known = buyers.flatMap(({ placed }) => placed)
-    const file = await nextBackup(directory)
+    await nextBackup(directory)
     for (const buyer of buyers) buyer.hasLeft = true
     for (const node of nodes) await cluster.crash(node)
     await Promise.all(buying)
     for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
-    expect(await souk('backup', 'verify', directory)).toMatchObject({ code: 0, stderr: '' })
-    const restored = await souk('restore', file, '--data', join(cluster.directory, 'n1'), '--take-over')
+    expect(await souk('backup', 'verify', directory, '--url', cluster.url('n1'))).toMatchObject({
+      code: 0,
+      stderr: '',
+    })
+    const restored = await souk('restore', directory, '--data', join(cluster.directory, 'n1'), '--take-over')
     expect(restored.code).toBe(0)
     expect(restored.stderr).toBe('')
     await cluster.command('up')

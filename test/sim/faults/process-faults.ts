@@ -110,17 +110,14 @@ function damageEntry(scene: Scene): boolean {
   return kill(scene, host, false)
 }
 
-/** Every call to the backup directory hangs for a while, and then fails or succeeds. */
+/** Every call to `--backup-to` hangs for a while, as on a mount whose server is gone. */
 function hangBackups(scene: Scene): boolean {
-  const { cluster, backupDisk, random } = scene
+  const { cluster, bucket, random } = scene
+  if (bucket === null) return false
   const untilMs = cluster.nowMs + random.between(2_000, 20_000)
-  const fails = random.chance(0.5)
-  scene.note(`lets the backup directory hang until ${Math.round(untilMs)} ms`)
-  backupDisk.respond = async () => {
-    if (cluster.nowMs >= untilMs) return
-    await cluster.sleep(untilMs - cluster.nowMs)
-    if (fails) throw new Error('the file system did not respond (simulated)')
-  }
+  scene.note(`lets --backup-to hang until ${Math.round(untilMs)} ms`)
+  const { findFault } = bucket
+  bucket.findFault = (node, key) => (cluster.nowMs < untilMs ? 'hung' : findFault(node, key))
   return true
 }
 

@@ -1,6 +1,6 @@
 import type { ImageName } from '../../../node/util/image.ts'
-import { BackupDisk } from '../../fixtures/backups.ts'
 import type { SimShopper } from '../clients/shopper.ts'
+import type { SimBucket } from '../machines/bucket.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
@@ -18,8 +18,8 @@ export class Scene {
   readonly shoppers: readonly SimShopper[]
   /** The images whose upload was acknowledged. */
   images: ReadonlySet<ImageName> = new Set()
-  /** The backup directory that the first hosts share. */
-  readonly backupDisk = new BackupDisk()
+  /** What `--backup-to` names, if the hosts have it. */
+  bucket: SimBucket | null = null
   /** Set when healing begins. Cancels everything scheduled with `later`. */
   isOver = false
   /** No new fault is injected before this time. */

@@ -6,7 +6,6 @@ import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
 import { application } from '../../../node/modules.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
-import type { ScheduleSettings } from '../../../node/ops/backup/schedule.ts'
 import type { SmtpClient } from '../../../node/shop/mail/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
@@ -120,8 +119,6 @@ export class Host {
   isRolledBack = false
   /** Whether a log entry on its disk was ever damaged. */
   hasDamagedLog = false
-  /** The backup schedule, from the next start on. */
-  schedule: ScheduleSettings | null = null
   /** Renders its e-mails. A test node replaces it with its HTTP app's. */
   composeMail = composePlainMail
   /** Names the shop and its owners in alerts. A test node replaces it with its HTTP app's. */
@@ -273,7 +270,6 @@ export class Host {
       currentActor,
       onFatal: (error) => this.#fatal(clock, error),
       limits,
-      schedule: this.schedule,
       continuous: network.connectBucket(this.name, clock),
     })
     const incarnation = new SimIncarnation({ clock, stores, disk, replica })

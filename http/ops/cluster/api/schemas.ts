@@ -145,7 +145,7 @@ export const clusterResponse = responseObject('Cluster', {
     .describe('Members that are still fetching data that may have only one replica'),
   backup: z
     .object({
-      location: z.string().describe('A hash of the bucket’s URL'),
+      location: z.string().describe('A hash of the bucket’s URL, or of the directory’s id'),
       copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
       ageMs: z
         .int()
@@ -156,7 +156,7 @@ export const clusterResponse = responseObject('Cluster', {
       isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
     })
     .nullable()
-    .describe('Continuous backup, or null if `--backup-to` names no bucket'),
+    .describe('Continuous backup, or null without `--backup-to`'),
   upgrade: upgradeResponse,
   homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
   halted: z.string().nullable(),

@@ -6,7 +6,7 @@ import { siblingNodesMax } from '../messages.ts'
 import type { TimelineFence } from './fencing.ts'
 
 /** How often a node searches for other live clusters that were restored or recovered from the same data. */
-export const siblingPollIntervalMs = 5_000
+const siblingPollIntervalMs = 5_000
 const dialTimeoutMs = 2_000
 /**
  * The maximum number of former members' addresses dialed in one search for a duplicate cluster. They take

@@ -12,10 +12,12 @@ const slowAfterMs = 2_000
 /** Exchanges reports about the bucket by heartbeat, and derives from them which voter writes. */
 export class BucketPeers {
   readonly #core: Core
-  readonly #urlHash: string | null
+  #urlHash: string | null
   readonly #progress: BucketProgress
   readonly #tasks: TaskStates
   #abandoned: readonly ClusterId[] = []
+  /** The monotonic time of the last `relocate`. Earlier listings are out of date. */
+  relocatedAtMs = -Infinity
 
   constructor(core: Core, bucket: Bucket | null, progress: BucketProgress, tasks: TaskStates) {
     this.#core = core
@@ -30,6 +32,12 @@ export class BucketPeers {
   /** Null if this node has no bucket, or belongs to a copy. It then only shows what the others report. */
   get #location(): string | null {
     return this.#core.fence.isCopy() ? null : this.#urlHash
+  }
+
+  /** Records which directory this node's path leads to now, or with null that it can't be read. */
+  relocate(location: string | null): void {
+    this.#urlHash = location ?? this.#urlHash
+    this.relocatedAtMs = this.#core.clock.monotonicMs()
   }
 
   /** Returns the reports of the other live members that have the same bucket. */

@@ -1,4 +1,6 @@
+import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { isSoukError } from '../../../util/errors.ts'
+import type { ClusterId } from '../../../util/ids.ts'
 
 /** An object in a listing. */
 export type ListedObject = { readonly key: string; readonly sizeBytes: number }
@@ -9,7 +11,7 @@ export type ListedObject = { readonly key: string; readonly sizeBytes: number }
  * write that failed may still take effect, at any later time.
  */
 export interface Bucket {
-  /** The `s3://` URL, without a trailing slash. */
+  /** The `s3://` URL or the directory's path, without a trailing slash. */
   readonly url: string
   put(key: string, bytes: Uint8Array): Promise<void>
   /** Returns null if there is no such object. */
@@ -30,6 +32,26 @@ export type BucketSettings = {
   readonly keep: number
   /** For how many days the first full backup of each day is kept too. */
   readonly keepDays: number
+  /** Set if the bucket is a directory. */
+  readonly directory?: BackupDirectory | undefined
+}
+
+/** Which backup files stay. Only those of the shop `origin` that end within `covered` are ever deleted. */
+export type FileRetention = Pick<BucketSettings, 'everyMs' | 'keep' | 'keepDays'> & {
+  readonly origin: ClusterId
+  readonly covered: ClusterIndexes
+  readonly nowMs: number
+}
+
+/** What a directory needs besides the methods of a bucket. Calls end and fail as those do. */
+export interface BackupDirectory {
+  /** Returns an id that is the same on all hosts that share the directory. Prepares a new directory. */
+  identify(): Promise<string>
+  /**
+   * Deletes interrupted writes, and the expired backup files of earlier releases. Returns the name of the
+   * newest file of each cluster that goes beyond `covered`.
+   */
+  prune(retention: FileRetention): Promise<string[]>
 }
 
 /** Returns whether the key or the server does not allow a request, so that a retry would not help. */

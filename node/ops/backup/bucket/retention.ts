@@ -86,6 +86,7 @@ export function findExpired({
   keep,
   keepDays,
   everyMs,
+  directory,
 }: RetentionInput): Set<StoredObject> {
   const complete = listCompleteBackups(own)
   const newest = complete.at(-1)
@@ -97,7 +98,8 @@ export function findExpired({
   const daily = selectDaily(complete, keepDays, nowMs)
   // Segments are kept only since the oldest of the recent backups. Erasures are repeated for every backup.
   const oldest = kept[0] ?? newest
-  const erasedThrough = Math.min(oldest.index, daily[0]?.index ?? Infinity)
+  // A directory may also hold backup files of any age.
+  const erasedThrough = directory ? 0 : Math.min(oldest.index, daily[0]?.index ?? Infinity)
   const uploads = new Set([...kept, ...daily].map(({ upload }) => upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
   const supersededUploads = new Set(superseded.map(({ upload }) => upload))

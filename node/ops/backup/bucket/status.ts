@@ -21,7 +21,7 @@ export type BucketStatus = {
   readonly isBehind: boolean
 }
 
-/** Returns the `location` of the bucket with this `s3://` URL. */
+/** Returns the `location` of the bucket with this `s3://` URL, or of the directory with this id. */
 export function hashBucketUrl(url: string): string {
   return hash('sha256', url).slice(0, 8)
 }

@@ -117,6 +117,7 @@ export class BucketWriter {
       peers.reportAbandoned([])
       this.#outdatedAtMs = nowMs
     }
+    this.#outdatedAtMs = Math.max(this.#outdatedAtMs, peers.relocatedAtMs)
     const listedAtMs = this.#listed?.atMs ?? -Infinity
     const isListed = this.#isListed()
     const isDetached = this.#log.isDetached()
@@ -158,6 +159,7 @@ export class BucketWriter {
         // backup meanwhile.
         if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
+        if (task === 'full') metrics.add('backups_failed_total')
         const reason = error instanceof Error ? error.message : String(error)
         if (tasks.setFailure(task, reason))
           logger[isSoukError(error) ? 'warn' : 'error'](
@@ -272,6 +274,7 @@ export class BucketWriter {
       keep,
       keepDays,
       everyMs,
+      directory: this.#context.directory,
       nowMs: getTrustedMs(clusterTime),
     })
     const manifests = [own, ...others].flatMap(({ full }) => full)

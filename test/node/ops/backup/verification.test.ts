@@ -1,10 +1,8 @@
 /** The shop finds damage in its backup, reports it, and repairs it. */
 
 import { expect, test, vi } from 'vitest'
-import { matchesDigest } from '../../../../node/ops/backup/file.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
-import { BackupDisk, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const everyMs = 20_000
@@ -114,76 +112,10 @@ test('a round downloads a bounded amount, and a bucket that refuses downloads is
   await waitForKind(cluster, 'backup-behind')
 })
 
-async function startWithDirectory() {
-  const storage = new BackupDisk()
-  const schedule = { everyMs: 100_000, keep: 2, storage }
-  const cluster = await stockedCluster(3, { schedules: [schedule, schedule, schedule] })
-  await cluster.waitFor('the first backup exists', () => storage.files.length === 1)
-  return { cluster, storage }
-}
-
-test('a flipped bit in the newest file is replaced at once, and displaces no intact one', async () => {
-  const { cluster, storage } = await startWithDirectory()
-  await cluster.runFor(101_000)
-  const [intact, damaged] = storage.files as [number, number]
-  storage.contents.set(damaged, flip(storage.contents.get(damaged)!))
-  await waitForKind(cluster, 'backup-repaired')
-  await cluster.runFor(15_000)
-  expect(storage.files).toEqual([
-    intact,
-    expect.toSatisfy((atMs) => atMs > damaged && atMs < damaged + 60_000),
-  ])
-  expect(storage.attempts).toBe(3)
-})
-
-test('a later file with an earlier date, from a member whose calendar is behind, is no damage', async () => {
-  const { cluster, storage } = await startWithDirectory()
-  const [first] = storage.files as [number]
-  await storage.write(first - 30_000, storage.read(String(first)))
-  await cluster.runFor(110_000)
-  expect(storage.attempts).toBe(3)
-  expect(listKinds(cluster)).toEqual([])
-})
-
-test('an emptied directory is a trouble until a new backup is written', async () => {
-  const { cluster, storage } = await startWithDirectory()
-  cluster.mayLog = /a backup failed/
-  storage.files = []
-  storage.isFull = true
-  await waitForKind(cluster, 'backup-damaged')
-  await cluster.waitFor('each node has failed', () => storage.attempts >= 4 && BackupDisk.writing === 0)
-  storage.isFull = false
-  await cluster.until(() => storage.files.length > 0, 11 * 60_000)
-  await waitForKind(cluster, 'backup-repaired')
-  expect(storage.files).toHaveLength(1)
-})
-
-test('the checksum of a file covers its first and last byte and its length, however it is read', async () => {
-  const cluster = await stockedCluster(1)
-  const file = await cluster.run(takeBackup(cluster.primary!))
-  const check = async (bytes: Uint8Array, cut: number): Promise<boolean> => {
-    const read = async function* (): AsyncGenerator<Uint8Array> {
-      yield* [bytes.subarray(0, cut), bytes.subarray(cut)]
-    }
-    return (await matchesDigest(read())).isIntact
-  }
-  for (const cut of [0, 5, 100, -37, -5]) {
-    expect(await check(file, cut)).toBe(true)
-    for (const bytes of [flip(file, 0), flip(file, file.length - 1), file.subarray(0, -1), Buffer.of()])
-      expect(await check(bytes, cut)).toBe(false)
-  }
-})
-
-test('an emptied bucket or directory is found although the next full backup comes first', async () => {
+test('an emptied bucket is found although the next full backup comes first', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs })
   await sellAndCopy(cluster)
   bucket.onPut = (key) => key.includes('/part/') && bucket.objects.clear()
   await waitForKind(cluster, 'backup-repaired')
-
-  const other = await startWithDirectory()
-  await other.cluster.runFor(99_000)
-  other.storage.files = []
-  await waitForKind(other.cluster, 'backup-repaired')
-  for (const { primary } of [cluster, other.cluster])
-    expect(primary!.api.cluster.health().sentence).toContain('missing')
+  expect(cluster.primary!.api.cluster.health().sentence).toContain('missing')
 })

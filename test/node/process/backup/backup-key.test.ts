@@ -4,13 +4,12 @@
 
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { checkEncryption, listBucket, listObjects } from '../../../../node/ops/backup/bucket/keys.ts'
 import { listCompleteBackups } from '../../../../node/ops/backup/bucket/retention.ts'
-import { BackupDirectory } from '../../../../node/process/backup/backup-directory.ts'
 import { BackupKey, createBackupKey, toPlainSize } from '../../../../node/process/backup/backup-key.ts'
 import { encryptBucket } from '../../../../node/process/backup/encrypted-bucket.ts'
 import {
@@ -19,9 +18,8 @@ import {
   readRecoveryFile,
 } from '../../../../node/process/backup/recovery-file.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { NodeName } from '../../../../node/util/ids.ts'
 import { restoreInMemory } from '../../../fixtures/buckets.ts'
-import { clusterId, temporaryDirectory } from '../../../fixtures/stores.ts'
+import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { needs, program } from '../../../harness/requirements.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
 import { sellAndCopy, startShop } from '../../ops/backup/bucket-shop.ts'
@@ -68,21 +66,6 @@ test('damage and another key are refused, and an error of the input stays what i
     throw failure
   }
   await expect(buffer(key.encrypt(failing()))).rejects.toBe(failure)
-})
-
-test('a scheduled backup is encrypted, and read back until it is damaged', async () => {
-  const path = temporaryDirectory()
-  const directory = new BackupDirectory(path, 'n1' as NodeName, { key })
-  onTestFinished(() => directory.close())
-  const pieces = ReadableStream.from([Buffer.from('ada@example.test')])
-  await directory.write(0, pieces, () => ({ origin: clusterId, cluster: clusterId, index: 1 }))
-  const [name = ''] = readdirSync(path)
-  const stored = readFileSync(join(path, name))
-  expect(name.endsWith('.backup.age')).toBe(true)
-  expect(stored.includes('ada@')).toBe(false)
-  expect(String(await buffer(directory.read(name)))).toBe('ada@example.test')
-  writeFileSync(join(path, name), stored.subarray(0, -1))
-  expect(await buffer(directory.read(name))).toHaveLength(0)
 })
 
 test('a bucket restores only with its key, and with a key nothing written without it', async () => {

@@ -4,9 +4,10 @@
 
 import { expect, test } from 'vitest'
 import type { ClusterId } from '../../../../../node/util/ids.ts'
-import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
+import { restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
 import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
+import { SimBucket } from '../../../../sim/machines/bucket.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { SimKeyring } from '../../../../sim/machines/network.ts'
 
@@ -105,12 +106,12 @@ test('a fencing record is ignored unless its signature covers it', async () => {
   await waitUntilFenced(cluster, [host])
 })
 
-test.each(['the network', 'the backup directory'])(
+test.each(['the network', 'the bucket'])(
   'a restore from a file stops the old host through %s',
   async (way) => {
-    const storage = new BackupDisk()
-    const schedules = way === 'the network' ? [] : [{ everyMs: 3_600_000, keep: 1, storage }]
-    const cluster = await startCluster({ nodes: 1, schedules })
+    const bucket = new SimBucket()
+    const backup = way === 'the network' ? undefined : { bucket }
+    const cluster = await startCluster({ nodes: 1, backup })
     const old = cluster.host('n1')
     const file = await cluster.run(takeBackup(old))
     old.kill()
@@ -120,8 +121,10 @@ test.each(['the network', 'the backup directory'])(
       restoreHost(host, file, { random: cluster.random })
       host.start()
     } else {
-      const restored = await restoredCluster(file, { nodes: 1, schedules })
-      await restored.waitFor('it has left its record', () => storage.beacons.size > 0)
+      const restored = await restoredCluster(file, { nodes: 1, backup })
+      await restored.waitFor('it has left its record', () =>
+        bucket.objects.keys().some((key) => key.includes('/fencing/')),
+      )
     }
     old.start()
     await waitUntilFenced(cluster, [old])

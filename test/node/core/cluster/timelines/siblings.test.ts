@@ -1,13 +1,9 @@
 /** Two live clusters with a common origin report each other in their status. */
 
 import { expect, test } from 'vitest'
-import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
+import { restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
 import { recoverHost } from '../../../../fixtures/recovered-host.ts'
-import {
-  startCluster,
-  stockedCluster,
-  type SimulatedCluster,
-} from '../../../../fixtures/simulated-cluster.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 
 const sentence = (host: Host): string => host.api.cluster.view().condition.sentence
@@ -76,18 +72,3 @@ test(
     expect(former.isUp).toBe(false)
   },
 )
-
-test('related shops with no shared secret or route meet in a backup directory; others don’t', async () => {
-  const schedules = [{ everyMs: 3_600_000, keep: 1, storage: new BackupDisk() }]
-  const original = await startCluster({ nodes: 1, schedules })
-  const file = await original.run(takeBackup(original.host('n1')))
-  original.host('n1').changeKeys(['another'])
-  const restored = await restoredCluster(file, { nodes: 1, seed: 2, schedules })
-  const shops = [original, restored, await startCluster({ nodes: 1, seed: 3, schedules })]
-  const run = async (running: readonly SimulatedCluster[]): Promise<string[]> => {
-    for (let step = 0; step < 20; step += 1) for (const shop of running) await shop.runFor(2_500)
-    return running.map((shop) => (seesSibling(shop.host('n1')) ? 'sibling' : 'alone'))
-  }
-  expect(await run(shops)).toEqual(['sibling', 'sibling', 'alone'])
-  expect(await run([restored])).toEqual(['alone'])
-})

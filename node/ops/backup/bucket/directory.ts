@@ -1,0 +1,100 @@
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import type { Core } from '../../../core/wiring.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { NodeName } from '../../../util/ids.ts'
+import { every } from '../../../util/timing.ts'
+import { getCheckIntervalMs } from '../damage.ts'
+import { abandonedMax, directoryHeartbeat } from '../messages.ts'
+import type { BucketPeers } from './peers.ts'
+import type { BackupDirectory, BucketSettings } from './port.ts'
+import { hashBucketUrl } from './status.ts'
+
+const pollIntervalMs = 5_000
+
+/**
+ * Finds out which directory `--backup-to` is on this node. Unlike a URL, one path can name different storage
+ * on each host, and two paths the same.
+ */
+export class DirectoryMonitor {
+  readonly #core: Core
+  readonly #settings: BucketSettings | null
+  readonly #peers: BucketPeers
+  /** Null if the directory can't be read, and undefined before the first attempt. */
+  #location: string | null | undefined
+  #prunedAtMs = -Infinity
+  /** The files of earlier releases with changes that are neither in this shop nor given up. */
+  abandonedFiles: readonly string[] = []
+
+  constructor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
+    this.#core = core
+    this.#settings = settings
+    this.#peers = peers
+    core.fields.provide(directoryHeartbeat, () =>
+      this.#location === undefined ? {} : { backupDirectory: this.#location },
+    )
+  }
+
+  start(): void {
+    const { clock, fence, logger } = this.#core
+    const directory = this.#settings?.directory
+    if (directory === undefined) return
+    let running: Promise<void> | null = null
+    const poll = (): void => {
+      if (fence.isCopy()) return
+      running ??= this.#identify(directory)
+        .then(() => this.#prune(directory))
+        .catch((error: unknown) => {
+          if (clock.isStopped) return
+          logger[isSoukError(error) ? 'warn' : 'error'](
+            { reason: String(error) },
+            'could not delete old files in --backup-to',
+          )
+        })
+        .finally(() => (running = null))
+    }
+    poll()
+    every(clock, pollIntervalMs, poll)
+  }
+
+  /** Returns the live members that don't see the directory which most members see. */
+  listUnshared(): NodeName[] {
+    const { failureDetector, fence, members, selfId } = this.#core
+    const reports = members.list().flatMap(({ id, node }) => {
+      const reported = directoryHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {}).backupDirectory
+      const location = id === selfId ? this.#location : reported
+      return location === undefined || !failureDetector.alive(id) ? [] : [{ node, location }]
+    })
+    const groups = Map.groupBy(reports, ({ location }) => location)
+    groups.delete(null)
+    const [largest] = [...groups.values()].toSorted((one, other) => other.length - one.length)
+    // If no member can read it, the writer reports why.
+    if (largest === undefined || fence.isCopy()) return []
+    return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)
+  }
+
+  async #identify(directory: BackupDirectory): Promise<void> {
+    const location = await directory.identify().then(hashBucketUrl, (error: unknown) => {
+      if (this.#location !== null && !this.#core.clock.isStopped)
+        this.#core.logger.warn({ reason: String(error) }, 'could not read --backup-to')
+      return null
+    })
+    if (location !== this.#location) this.#peers.relocate(location)
+    this.#location = location
+  }
+
+  async #prune(directory: BackupDirectory): Promise<void> {
+    const { clock, clusterTime, fence, stores } = this.#core
+    const { everyMs, keep, keepDays } = this.#settings!
+    if (clock.isStopped || clock.monotonicMs() - this.#prunedAtMs < getCheckIntervalMs(everyMs)) return
+    const origin = stores.shop.timelines.origin()
+    const cluster = stores.shop.clusterId()
+    // Until the shop is in the bucket, an old file may be its only backup.
+    if (this.#location === null || origin === null || cluster === null || !this.#peers.status()?.copiedAt)
+      return
+    this.#prunedAtMs = clock.monotonicMs()
+    const covered = { ...stores.shop.timelines.current()?.replaces, [cluster]: Infinity }
+    const retention = { origin, covered, everyMs, keep, keepDays, nowMs: getTrustedMs(clusterTime) }
+    if ((await fence.permit()) === null)
+      this.abandonedFiles = (await directory.prune(retention)).slice(0, abandonedMax)
+  }
+}

@@ -1,0 +1,58 @@
+/** What a cluster does if its bucket is a directory. */
+
+import { expect, test } from 'vitest'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { SimBucket } from '../../../sim/machines/bucket.ts'
+import { listKeys, restore, sellAndCopy } from './bucket-shop.ts'
+
+/** Starts three nodes. Each has one of two directories, by its number in `mounts`, or else none mounted. */
+async function startWithMounts(mounts: Record<string, number>) {
+  const cluster = await stockedCluster(3)
+  const buckets = [new SimBucket(), new SimBucket()] as const
+  const world = { sleep: (ms: number) => cluster.sleep(ms), random: cluster.random.fork('bucket') }
+  const fullsAtPruning: number[] = []
+  cluster.network.connectBucket = (node, clock) => {
+    const bucket = buckets[mounts[node]!]!
+    const directory = {
+      async identify() {
+        if (!(node in mounts)) throw new SoukError('storage-failed', 'not mounted')
+        return String(mounts[node])
+      },
+      async prune() {
+        fullsAtPruning.push(listKeys(bucket, 'full').length)
+        return []
+      },
+    }
+    const connected = { ...bucket.connect(node, clock, world), url: `/mnt/${node}` }
+    return { bucket: connected, directory, everyMs: 10_000, keep: 1, keepDays: 0 }
+  }
+  for (const host of cluster.hosts) host.kill()
+  for (const host of cluster.hosts) host.start()
+  const waitForHealth = (sentence: string) =>
+    cluster.poll(sentence, () => cluster.up.every(({ api }) => api.cluster.health().sentence === sentence))
+  return { cluster, buckets, fullsAtPruning, waitForHealth }
+}
+
+test('a directory that is not shared is a trouble, and each side still has a whole backup', async () => {
+  const { cluster, buckets, waitForHealth } = await startWithMounts({ n1: 1, n2: 0, n3: 0 })
+  await waitForHealth('The backup directory is not shared with n1.')
+  await sellAndCopy(cluster)
+  await cluster.runFor(10_000)
+  for (const bucket of buckets) expect((await restore(bucket)).orders).toBe(1)
+})
+
+test('one directory under three paths is healthy while all can read it, and keeps erasures', async () => {
+  const mounts: Record<string, number> = { n1: 0, n2: 0, n3: 0 }
+  const { cluster, buckets, fullsAtPruning, waitForHealth } = await startWithMounts(mounts)
+  await waitForHealth('The cluster is healthy.')
+  await sellAndCopy(cluster, 'ada@example.test')
+  await cluster.run(cluster.primary!.api.erasures.erase('ada@example.test'))
+  delete mounts['n3']
+  await waitForHealth('The backup directory is not shared with n3.')
+  mounts['n3'] = 0
+  await waitForHealth('The cluster is healthy.')
+  await cluster.runFor(30_000)
+  expect(listKeys(buckets[0], 'erased')).toHaveLength(1)
+  expect(Math.min(...fullsAtPruning)).toBe(1)
+})

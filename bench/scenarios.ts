@@ -1,4 +1,5 @@
 import type { Scenario } from './scenario.ts'
+import { backupDay } from './scenarios/backup-day.ts'
 import { backup } from './scenarios/backup.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { crawl } from './scenarios/crawl.ts'
@@ -32,6 +33,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     catalog,
     'flash-sale': flashSale,
     backup,
+    'backup-day': backupDay,
     overload,
     crawl,
     scaling,

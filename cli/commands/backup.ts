@@ -18,7 +18,7 @@ const flagTable = {
   'backup-to': { ...backupFlags['backup-to'], help: 'what `verify` checks if it is given nothing else' },
   'backup-every': {
     ...backupFlags['backup-every'],
-    help: 'the nodes’ interval of full backups (default 1h)',
+    help: 'the nodes’ interval of backups (default 1h)',
   },
   'max-age': timeFlag(
     '`verify` fails if the newest state is older (default: twice --backup-every; none ' +

@@ -27,6 +27,7 @@ import { fencingRecordSchema, helloSchema, proofSchema } from '../../node/core/n
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { entryDataSchema } from '../../node/core/state/entry.ts'
 import { application } from '../../node/modules.ts'
+import { cartListItemSchema } from '../../node/ops/backup/bucket/cart-chunks.ts'
 import {
   createKey,
   formatFencingPrefix,
@@ -266,10 +267,11 @@ describe('formats', () => {
     )
   })
 
-  it('keeps the parts of a backup file, a backup directory, a bucket, and a recovery file', async () => {
+  it('keeps the parts of a backup file, a bucket, and a recovery file', async () => {
     const schemas = toEntries({
       summary: summarySchema,
       cart: cartCopySchema,
+      'cart list': cartListItemSchema,
       entry: entrySchema,
       erasure: erasureSchema,
       fencing: fencingRecordSchema,
@@ -281,6 +283,7 @@ describe('formats', () => {
       full: formatStem(id, 'full', { ...upload, parts: 4, changedIndex: 5, changedAtMs: 6, erasedIndex: 7 }),
       part: formatStem(id, 'part', { ...upload, number: 4 }),
       log: formatStem(id, 'log', { ...range, atMs: 3, lastCrc: 4 }),
+      carts: formatStem(id, 'carts', { ...upload, number: 4, changedIndex: 5 }),
       erased: formatStem(id, 'erased', range),
       image: formatImageStem(id.origin, 'c'.repeat(32) as ImageName),
       fencing: formatFencingPrefix(id.origin) + id.cluster,

@@ -15,7 +15,7 @@ import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/i
 import { noPrimary } from '../../util/timing.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summary } from './file.ts'
-import { backupCartsRpc, backupOpenRpc } from './messages.ts'
+import { backupCartsRpc, backupOpenRpc, type CartCopy } from './messages.ts'
 
 /**
  * How long a backup waits for a voter to create its snapshot, since copying a 20 GB database takes minutes.
@@ -33,6 +33,12 @@ const applyWaitMs = 5_000
 const appliedIndexQuery = query('applied-index', { level: 1, request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
+
+/** They are told what a full backup contains, while it is read. */
+type BaseListeners = {
+  readonly onCarts: (batch: readonly CartCopy[]) => void
+  readonly onSnapshot: (snapshot: SnapshotMetadata) => void
+}
 
 type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
   readonly catalog: Pick<CatalogService, 'waitForVersion'>
@@ -92,14 +98,17 @@ export class BackupService {
    * cluster's own rows too, because replaying a command depends on the members and on the results of earlier
    * commands.
    */
-  takeBase(onSnapshot: (snapshot: SnapshotMetadata) => void): AsyncIterable<Uint8Array> {
-    return encodeBackup(this.#baseParts(onSnapshot))
+  takeBase(listeners: BaseListeners): AsyncIterable<Uint8Array> {
+    return encodeBackup(this.#baseParts(listeners))
   }
 
-  async *#baseParts(onSnapshot: (snapshot: SnapshotMetadata) => void): AsyncGenerator<Part> {
+  async *#baseParts({ onCarts, onSnapshot }: BaseListeners): AsyncGenerator<Part> {
     const { stores, clusterTime, limits } = this.#context
     const cartExport = new CartExport(this.#context)
-    for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
+    for await (const copies of cartExport.pages()) {
+      onCarts(copies)
+      yield encodeCartsPart(copies)
+    }
     await this.catchUp()
     this.#assertVoter()
     const source = await stores.shop.snapshot('full')

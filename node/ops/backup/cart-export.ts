@@ -81,12 +81,13 @@ export class CartExport {
     return [...this.#unreached].flatMap((member) => members.get(member)?.node ?? [])
   }
 
-  /** Yields batches of carts. All distinct replicas of one user's cart are in the same batch. */
+  /** Yields batches of carts, ordered by user id. All distinct replicas of a cart are in the same batch. */
   async *pages(): AsyncGenerator<readonly CartCopy[]> {
     for (let after: UserId | null = null; ;) {
       const { copies, through } = await this.#nextPage(after)
       this.users += copies.size
-      for (const users of batches(copies.values(), partBounds, totalSizeBytes)) yield users.flat()
+      const sorted = [...copies.keys()].toSorted().map((user) => copies.get(user)!)
+      for (const users of batches(sorted, partBounds, totalSizeBytes)) yield users.flat()
       if (through === null) return
       after = through
     }

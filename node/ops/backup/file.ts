@@ -133,7 +133,12 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
 /** Opens a file at its start and returns a read function, which returns short only at end of file. */
 export type OpenFile = () => (sizeBytes: number) => Uint8Array
 /** A backup file whose checksum has been verified. */
-export type Backup = { readonly summary: Summary; readonly parts: () => Generator<Part> }
+export type Backup = {
+  readonly summary: Summary
+  readonly parts: () => Generator<Part>
+  /** Yields the carts in batches. All replicas of a cart are in the same batch. */
+  readonly carts: () => Iterable<CartCopy[]>
+}
 
 /**
  * Reads the whole file and verifies its checksum.
@@ -144,5 +149,10 @@ export function verifyBackup(open: OpenFile): Backup {
   for (const part of readParts(open())) last = part
   if (last?.kind !== 'summary') throw corruptBackup('it has no summary')
   const summary = summarySchema.parse(JSON.parse(Buffer.from(last.bytes).toString()))
-  return { summary, parts: () => readParts(open()) }
+  const parts = (): Generator<Part> => readParts(open())
+  const carts = () =>
+    parts()
+      .filter(({ kind }) => kind === 'carts')
+      .map(decodeCartsPart)
+  return { summary, parts, carts }
 }

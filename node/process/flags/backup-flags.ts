@@ -57,15 +57,13 @@ export const backupFlags = {
   },
   'backup-every': {
     value: 'TIME',
-    help: 'interval of full backups, which one of the nodes with --backup-to takes (default 1h)',
+    help: 'interval of backups, which add the carts to the log; most are differential (default 1h)',
     schema: duration,
     optional: true,
   },
   'backup-keep': {
     value: 'N',
-    help:
-      'full backups to retain; older ones are deleted once a new one is complete ' +
-      `(default ${keepDefault})`,
+    help: 'backups to retain, with the full ones and the log that they need ' + `(default ${keepDefault})`,
     schema: wholeNumber(1, 100_000),
     optional: true,
   },

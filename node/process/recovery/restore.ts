@@ -191,7 +191,7 @@ export async function restoreFrom(
   if (opened.kind === 'path') {
     if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
       throw new UsageError(
-        '--to, --cluster and --allow-incomplete need an s3:// URL or a backup directory: a file holds one moment',
+        '--to, --cluster and --allow-incomplete need a bucket or a directory: a file holds one moment',
       )
     return await restoreFile(findFile(opened.path), flags.data, ports, opened.key)
   }

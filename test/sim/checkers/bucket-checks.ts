@@ -2,14 +2,17 @@
 
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
+import { CartDocument } from '../../../crdt/cart.ts'
 import type { LogEntry } from '../../../node/core/raft/types.ts'
 import { Applier } from '../../../node/core/state/applier.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import { select } from '../../../node/core/state/layout.ts'
-import { application } from '../../../node/modules.ts'
+import { application, type ShopStores } from '../../../node/modules.ts'
 import { listBucket } from '../../../node/ops/backup/bucket/keys.ts'
 import { decodeObject, entrySchema } from '../../../node/ops/backup/bucket/objects.ts'
 import { BucketReader } from '../../../node/ops/backup/bucket/reader.ts'
+import type { Backup } from '../../../node/ops/backup/file.ts'
+import { applyDifferential } from '../../../node/ops/backup/restore/bucket-carts.ts'
 import { replayTimeline } from '../../../node/ops/backup/restore/bucket-replay.ts'
 import { closing } from '../../../node/util/closing.ts'
 import { ignoreNotFound } from '../../../node/util/errors.ts'
@@ -98,7 +101,26 @@ export class BucketChecker {
     if (!restored) return
     cluster.count('restores from the bucket')
     this.#restores.push({ index, hashes: hashTables(restored.stores) })
+    const { backup } = await applyDifferential(restored, { ...replay, timeline, index })
+    if (backup !== restored.backup) cluster.count('restores of a differential backup')
+    this.#checkCarts(backup, restored.stores)
     restored.stores.close(false)
+  }
+
+  /** Checks that a restore has each cart that its backup has read, and none that is newer than the orders. */
+  #checkCarts({ carts, summary }: Backup, { shop }: ShopStores): void {
+    const copies = [...carts()].flat()
+    const { size } = new Set(copies.map(({ user }) => user))
+    if (size !== summary.carts)
+      this.#cluster.violation(`P24: a restore has ${size} of ${summary.carts} carts`)
+    const decode = (text: string): Buffer => Buffer.from(text, 'base64')
+    for (const { user, state, edits } of copies) {
+      const document = CartDocument.load(decode(state), { clientId: 1, edits: edits.map(decode) })
+      const sold = document.ordered().flatMap(({ tags }) => tags)
+      const lost = sold.find((tag) => shop.orders.soldTo(tag) === null)
+      if (lost !== undefined)
+        this.#cluster.violation(`P4: in the bucket ${lost} of ${user} is sold, and no order has it`)
+    }
   }
 
   /** Ends the bucket's faults. While they last, the cluster rightly reports that its backup is behind. */

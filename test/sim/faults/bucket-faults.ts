@@ -17,6 +17,7 @@ export function attachFaultyBucket(cluster: Cluster): SimBucket | null {
     bucket,
     everyMs: random.pick([10_000, 25_000, 3_600_000]),
     keep: random.pick([1, 2, 24]),
+    replayShareMax: random.fork('kind of backup').pick([0, Infinity]),
   })
   let phase: (node: string) => BucketFault | null = () => null
   let endMs = random.between(0, 10_000)

@@ -4,6 +4,7 @@ import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError, ignoreExpected } from '../../../util/errors.ts'
 import { joinPieces } from '../../../util/join-pieces.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
+import { CartListEncoder } from './differential.ts'
 import type { ImageShipper } from './image-shipper.ts'
 import { formatStem } from './keys.ts'
 import { concurrentRequestsMax } from './port.ts'
@@ -23,10 +24,12 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     upload: Buffer.from(random.bytes(6)).readUIntBE(0, 6),
   }
   const snapshot = Promise.withResolvers<SnapshotMetadata>()
+  const cartList = new CartListEncoder(() => true)
+  const file = backups.takeBase({ onCarts: (batch) => cartList.add(batch), onSnapshot: snapshot.resolve })
   const keys: string[] = []
   let sizeBytes = 0
   try {
-    for await (const bytes of joinPieces(backups.takeBase(snapshot.resolve), partSizeBytesMin)) {
+    for await (const bytes of joinPieces(file, partSizeBytesMin)) {
       keys.push(await upload(context, formatStem(id, 'part', { ...start, number: keys.length }), bytes))
       sizeBytes += bytes.byteLength
       if (clock.monotonicMs() - beganMs > uploadMsMax)
@@ -48,6 +51,8 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     erasedIndex,
   }
   await upload(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
+  // If this fails, the backup still counts, and the next one is a full one too.
+  await upload(context, formatStem(id, 'carts', { ...fields, number: 0 }), cartList.finish())
   metrics.add('backups_taken_total')
   logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
 }

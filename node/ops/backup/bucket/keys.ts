@@ -31,6 +31,12 @@ const fieldNames = {
   log: ['from', 'through', 'atMs', 'lastCrc'],
   /** The ids that a range of the log erased. */
   erased: ['from', 'through'],
+  /**
+   * A cart list of the full backup `upload`. Its carts were read after the log entry `index`, and no order
+   * after `changedIndex` has changed them. Number 0 describes the full backup, and each other one is a
+   * differential backup.
+   */
+  carts: ['index', 'atMs', 'upload', 'number', 'changedIndex'],
 } as const
 
 type Kind = keyof typeof fieldNames
@@ -56,7 +62,7 @@ const root = 'shops/'
 const checksumLength = 32
 const keyPattern = new RegExp(
   String.raw`^shops\/([0-9a-f]{32})\/` +
-    String.raw`(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased)\/(\d+(?:-\d+)*))` +
+    String.raw`(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased|carts)\/(\d+(?:-\d+)*))` +
     String.raw`-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:\.plain|\.[0-9a-f]{8}\.age)?$`,
 )
 
@@ -123,6 +129,11 @@ export function createKey(stem: string, bytes: Uint8Array, random: Random): stri
   return start + computeChecksum(start, bytes)
 }
 
+/** Returns the size that was written under a key. */
+export function readSizeBytes(key: string): number {
+  return Number(key.split('-').at(-3))
+}
+
 /** Returns whether `bytes` are what was written under `key`. */
 export function matchesKey(key: string, bytes: Uint8Array): boolean {
   return key.endsWith(computeChecksum(key.slice(0, -checksumLength), bytes))
@@ -161,18 +172,18 @@ export async function listBucket(bucket: Bucket): Promise<Listing> {
     )
     timeline[kind].push({ ...object, ...fields } as never)
   }
-  for (const { full, part, log, erased } of timelines.values())
-    for (const objects of [full, part, log, erased])
+  for (const { full, part, log, erased, carts } of timelines.values())
+    for (const objects of [full, part, log, erased, carts])
       objects.sort((one, other) => (one.key < other.key ? -1 : 1))
   return { timelines: [...timelines.values()], images }
 }
 
 /** Returns a timeline without objects. */
 export function createEmptyTimeline(id: TimelineId): StoredTimeline {
-  return { ...id, full: [], part: [], log: [], erased: [] }
+  return { ...id, full: [], part: [], log: [], erased: [], carts: [] }
 }
 
 /** Returns all objects of a timeline. */
-export function listObjects({ full, part, log, erased }: StoredTimeline): StoredObject[] {
-  return [...full, ...part, ...log, ...erased]
+export function listObjects({ full, part, log, erased, carts }: StoredTimeline): StoredObject[] {
+  return [...full, ...part, ...log, ...erased, ...carts]
 }

@@ -22,16 +22,15 @@ export interface Bucket {
   delete(key: string): Promise<void>
 }
 
-/**
- * The configuration of continuous backup: the bucket, the interval of full backups, and how many of them to
- * keep.
- */
+/** The configuration of continuous backup: the bucket, the interval of backups, and how many to keep. */
 export type BucketSettings = {
   readonly bucket: Bucket
   readonly everyMs: number
   readonly keep: number
   /** For how many days the first full backup of each day is kept too. */
   readonly keepDays: number
+  /** By which share the changes since a full backup may prolong its restore. The default is 0.2. */
+  readonly replayShareMax?: number | undefined
   /** Set if the bucket is a directory. */
   readonly directory?: BackupDirectory | undefined
 }

@@ -51,7 +51,7 @@ export class BucketProgress {
     return this.copiedIndex < this.shippedIndex
   }
 
-  /** When a cart last changed on any member. Only full backups hold carts. */
+  /** When a cart last changed on any member. The log has no carts. */
   get cartsChangedAtMs(): number {
     return this.#cartsChangedAtMs
   }

@@ -5,6 +5,7 @@ import { dayMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
 import { selectDaily } from '../daily.ts'
+import { findCartList } from './backup-plan.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'
 
@@ -66,6 +67,32 @@ export function isAbandoned(timeline: StoredTimeline, replaces: ClusterIndexes =
   return findLastChange(timeline) > (replaces[timeline.cluster] ?? 0)
 }
 
+type AnyBackup = Stored<'full'> | Stored<'carts'>
+
+/** Returns each of these full backups, followed by its differential ones. A second copy does not count. */
+export function listBackups({ carts }: StoredTimeline, full: readonly Stored<'full'>[]): AnyBackup[] {
+  const differential = carts.filter(({ number, isWhole }) => number > 0 && isWhole)
+  const distinct = new Map(differential.map((list) => [`${list.upload}-${list.atMs}`, list]))
+  const byUpload = Map.groupBy(distinct.values(), ({ upload }) => upload)
+  return full.flatMap((backup) => [backup, ...(byUpload.get(backup.upload) ?? [])])
+}
+
+/** Returns the cart lists that are no `recent` backup on top of a `kept` one, and that no writer needs. */
+function findExpiredLists(
+  own: StoredTimeline,
+  recent: readonly AnyBackup[],
+  kept: readonly Stored<'full'>[],
+  newest: Stored<'full'>,
+): Stored<'carts'>[] {
+  const uploads = new Set(kept.map(({ upload }) => upload))
+  const needed = new Set([...recent.filter(({ upload }) => uploads.has(upload)), findCartList(own, newest)])
+  const listed = new Set(own.full.map(({ upload }) => upload))
+  // A listing may show the list of a new full backup without its manifest.
+  return own.carts.filter(
+    (list) => !needed.has(list) && (listed.has(list.upload) || list.index < newest.index),
+  )
+}
+
 type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly own: StoredTimeline
   /** The other timelines of the same shop. */
@@ -94,7 +121,9 @@ export function findExpired({
   const isOld = (atMs: number): boolean => nowMs - atMs >= keep * everyMs
   // A quiet shop takes few backups, so counting them would keep erased data for an unbounded time.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
-  const kept = complete.slice(-keep).filter(({ index }) => index >= erasedIndex)
+  const recent = listBackups(own, complete).slice(-keep)
+  const recentUploads = new Set(recent.map(({ upload }) => upload))
+  const kept = complete.filter(({ index, upload }) => index >= erasedIndex && recentUploads.has(upload))
   const daily = selectDaily(complete, keepDays, nowMs)
   // Segments are kept only since the oldest of the recent backups. Erasures are repeated for every backup.
   const oldest = kept[0] ?? newest
@@ -103,7 +132,7 @@ export function findExpired({
   const uploads = new Set([...kept, ...daily].map(({ upload }) => upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
   const supersededUploads = new Set(superseded.map(({ upload }) => upload))
-  const mayReplace = complete.length >= keep || isOld(complete[0]!.atMs)
+  const mayReplace = recent.length >= keep || isOld(complete[0]!.atMs)
   const replaced = others.filter((other) => {
     const { endMs } = findSpan(other)
     const isPast = isOld(endMs) && nowMs - endMs >= keepDays * dayMs
@@ -117,6 +146,7 @@ export function findExpired({
         supersededUploads.has(upload) ||
         (!uploads.has(upload) && index <= newest.index && nowMs - atMs > 2 * uploadMsMax),
     ),
+    ...findExpiredLists(own, recent, kept, newest),
     ...own.log.filter(
       ({ through }, position) => through <= (own.log.length - position > segmentsMax ? newest : oldest).index,
     ),

@@ -2,9 +2,10 @@ import { hourMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { TimeSlice } from '../../../util/timing.ts'
 import { getCheckIntervalMs } from '../damage.ts'
+import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
 import { matchesKey, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
-import { findReach, listCompleteBackups } from './retention.ts'
+import { findReach, listBackups, listCompleteBackups } from './retention.ts'
 
 const mebibyte = 1024 * 1024
 const objectsPerTurn = 2_000
@@ -26,6 +27,7 @@ type Listing = { readonly own: StoredTimeline; readonly images: readonly StoredI
 function isRestorable(own: StoredTimeline, index: LogIndex): boolean {
   const newest = listCompleteBackups(own).at(-1)
   if (newest === undefined) return index === 0
+  if (findCartList(own, newest)?.isWhole === false) return false
   return newest.upload === own.full.at(-1)?.upload && findReach(own, newest).index >= index
 }
 
@@ -112,8 +114,15 @@ export class BucketVerifier {
         listed.add(object.key)
         return { ...object, isWhole: false }
       })
-    const { full, part, log, erased } = listing.own
-    const own = { ...listing.own, full: mark(full), part: mark(part), log: mark(log), erased: mark(erased) }
+    const { full, part, log, erased, carts } = listing.own
+    const own = {
+      ...listing.own,
+      full: mark(full),
+      part: mark(part),
+      log: mark(log),
+      erased: mark(erased),
+      carts: mark(carts),
+    }
     const images = mark(listing.images)
     this.#damagedKeys = listed
     return { ...listing, own, images }
@@ -123,7 +132,8 @@ export class BucketVerifier {
    * Returns whether the backup that was the newest is gone before its time. The newest state alone does not
    * show that the bucket was emptied, if a full backup has followed.
    */
-  #lacksBackup({ full }: StoredTimeline): boolean {
+  #lacksBackup(own: StoredTimeline): boolean {
+    const { full } = own
     const { backupDamage, keep } = this.#context
     const last = this.#lastBackup
     // Retention deletes a damaged backup early, and one with erased data.
@@ -131,7 +141,8 @@ export class BucketVerifier {
     const isAccountedFor = full.some(
       ({ upload, erasedIndex }) => upload === last.upload || erasedIndex > last.index,
     )
-    return !isAccountedFor && full.filter(({ key }) => key > last.key).length < keep
+    const later = full.filter(({ key }) => key > last.key)
+    return !isAccountedFor && listBackups(own, later).length < keep
   }
 
   /** Returns whether `key` is the only copy of an image that the shop still has. */
@@ -165,6 +176,8 @@ export class BucketVerifier {
     await add([...own.log, ...own.erased], ({ through }) =>
       through > (newest?.index ?? 0) ? 'newest' : 'older',
     )
+    const list = newest && findCartList(own, newest)
+    await add(own.carts, (one) => (one === list ? 'newest' : 'older'))
     await add(images, () => 'images')
     this.#checkedAtMs = checkedAtMs
     return groups

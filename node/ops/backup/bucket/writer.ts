@@ -4,7 +4,9 @@ import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
+import { findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
+import { uploadDifferential } from './differential.ts'
 import { uploadFullBackup } from './full-backup.ts'
 import { ImageShipper } from './image-shipper.ts'
 import {
@@ -67,7 +69,11 @@ export class BucketWriter {
   /**
    * What the last listing showed. `base` is the newest full backup, or null if a new one is needed at once.
    */
-  #listed: { readonly atMs: number; readonly base: Stored<'full'> | null } | null = null
+  #listed: {
+    readonly atMs: number
+    readonly own: StoredTimeline
+    readonly base: Stored<'full'> | null
+  } | null = null
   #unpruned: ShopListing | null = null
   /** A listing that began before this monotonic time is out of date. */
   #outdatedAtMs = -Infinity
@@ -207,7 +213,7 @@ export class BucketWriter {
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
     const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
-    this.#listed = { atMs, base: isIntact && !isLogTooLong ? newest! : null }
+    this.#listed = { atMs, own, base: isIntact && !isLogTooLong ? newest! : null }
     this.#unpruned = listing
   }
 
@@ -245,19 +251,29 @@ export class BucketWriter {
   }
 
   async #takeIfDue(): Promise<void> {
-    const { backups, clock, clusterTime, progress, stores, everyMs } = this.#context
-    const { base } = this.#listed!
-    if (base !== null && base.index >= stores.shop.replayBarrier()) {
-      const ageMs = getTrustedMs(clusterTime) - base.atMs
+    const { backups, clock, clusterTime, progress, stores, everyMs, replayShareMax } = this.#context
+    const { base, own } = this.#listed!
+    const list = base === null ? undefined : findCartList(own, base)
+    let isDifferential = false
+    if (base !== null && base.index >= stores.shop.replayBarrier() && list?.isWhole !== false) {
+      const nowMs = getTrustedMs(clusterTime)
+      const last = list ?? base
+      const ageMs = nowMs - last.atMs
       // If the key can't delete, a lifecycle rule does, which would also delete an idle shop's only backup.
-      const isExpiring = !this.#canDelete && ageMs >= dayMs
+      const isExpiring = !this.#canDelete && nowMs - base.atMs >= dayMs
+      const erasedIndex = stores.shop.erasedIndex()
       const hasChanged =
-        isExpiring || stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
+        isExpiring ||
+        erasedIndex > base.index ||
+        stores.shop.lastChange().index > last.index ||
+        progress.cartsChangedAtMs > last.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
+      isDifferential = isDifferentialEnough(own, base, { nowMs, erasedIndex, replayShareMax })
     }
     await backups.catchUp()
-    await uploadFullBackup(this.#context, this.#images)
+    const isTaken = isDifferential && (await uploadDifferential(this.#context, list!))
+    if (!isTaken) await uploadFullBackup(this.#context, this.#images)
     this.#outdatedAtMs = clock.monotonicMs()
   }
 

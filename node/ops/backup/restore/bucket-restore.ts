@@ -26,6 +26,7 @@ import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import { BucketReader, chooseTimeline, describeTimeline, listClusters } from '../bucket/reader.ts'
 import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Summary } from '../file.ts'
+import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
 
@@ -165,12 +166,14 @@ class Restore {
     const ports = this.#ports
     const { toMs, checksAll } = this.#choice
     const onDamage = this.#onDamage.bind(this)
-    const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
+    const { stores, images, absentImages, ...full } = await replayTimeline(
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
     )
     let head: RestoringStores | null = null
     try {
+      const { index } = stores.shop.applied()
+      const { backup, cartsIndex } = await applyDifferential(full, { reader, timeline, index, onDamage })
       head = toMs === null ? null : await this.#replayHead(newest)
       const lostOrders = [
         ...(head === null ? [] : listLostOrders(head, stores)),
@@ -190,10 +193,7 @@ class Restore {
       const listReplaced = (origin: ClusterId) => mergeIndexes(ports.listReplaced?.(origin), givenUp ?? {})
       finishRestore(stores, { ...backup, summary }, { ...ports, erased, listReplaced }, cartsIndex)
       if (head !== null) eraseLikeHead(head, stores)
-      const notes = [
-        `carts are those of the full backup of ${formatInstant(backup.summary.atMs)}`,
-        ...this.#notes,
-      ]
+      const notes = [`carts are those of the backup of ${formatInstant(backup.summary.atMs)}`, ...this.#notes]
       return { stores, summary, lostOrders, erasedCount: erased.length, notes }
     } catch (error) {
       stores.close(false)

@@ -12,7 +12,7 @@ import type { Random } from '../../../util/clock.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, LogIndex, OrderId, UserId } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
-import { decodeCartsPart, type Backup, type Summary } from '../file.ts'
+import type { Backup, Summary } from '../file.ts'
 import { forkTimeline } from '../fork.ts'
 import type { CartCopy } from '../messages.ts'
 import { holdOldOrders } from './old-orders.ts'
@@ -99,15 +99,14 @@ function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
 
 function restoreCarts(
   { local, shop }: RestoringStores,
-  { parts }: Backup,
+  { carts }: Backup,
   cartsIndex: LogIndex,
   random: Random,
 ): void {
   const isBought = ({ user }: CartRow): boolean =>
     shop.orders.headsAfter(user, cartsIndex, Number.MAX_SAFE_INTEGER).some(({ number }) => number !== null)
-  for (const part of parts()) {
-    if (part.kind !== 'carts') continue
-    const copies = Map.groupBy(decodeCartsPart(part).map(toCartRow), ({ user }) => user)
+  for (const batch of carts()) {
+    const copies = Map.groupBy(batch.map(toCartRow), ({ user }) => user)
     const rows = [...copies.values()].map((own) =>
       own.reduce((one, other) => mergeCartRows(one, other, random)),
     )

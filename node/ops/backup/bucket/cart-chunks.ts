@@ -1,0 +1,63 @@
+/**
+ * Content-defined chunking of carts, as in LBFS (Muthitacharoen et al., 2001). The user ids decide where a
+ * chunk ends, so a cart that is added, changed or deleted leaves the other chunks as they were.
+ */
+
+import { hash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
+import { z } from 'zod'
+import { text } from '../../../util/id-schemas.ts'
+import { summarySchema } from '../file.ts'
+import { cartCopySchema, type CartCopy } from '../messages.ts'
+
+/** Larger chunks need fewer digests, but one changed cart uploads more of its neighbors. */
+const usersPerChunkMean = 16
+const chunkSizeBytesMax = 128 * 1024
+/** 72 bits, in Base64. */
+const digestLength = 12
+
+/**
+ * Validates an item of a cart list: the digest of a chunk of the full backup that is unchanged, the carts of
+ * any other chunk, or the summary at the end.
+ */
+export const cartListItemSchema = z.union([
+  text(),
+  z.array(cartCopySchema),
+  summarySchema.pick({ carts: true, unreached: true }),
+])
+/** An item of a cart list. */
+export type CartListItem = z.infer<typeof cartListItemSchema>
+
+/** The carts of consecutive users, with all their replicas. */
+export type CartChunk = { readonly digest: string; readonly copies: CartCopy[]; readonly sizeBytes: number }
+
+/** Cuts a stream of carts into chunks. */
+export class CartChunker {
+  #copies: CartCopy[] = []
+  #sizeBytes = 0
+
+  /** Adds a batch of `CartExport`, and returns the chunks that it completes. */
+  add(batch: readonly CartCopy[]): CartChunk[] {
+    const chunks: CartChunk[] = []
+    for (const [user, replicas] of Map.groupBy(batch, (copy) => copy.user)) {
+      this.#copies.push(...replicas)
+      for (const { state, edits } of replicas)
+        this.#sizeBytes += edits.reduce((sum, { length }) => sum + length, state.length)
+      if (crc32(user) % usersPerChunkMean === 0 || this.#sizeBytes >= chunkSizeBytesMax)
+        chunks.push(...this.flush())
+    }
+    return chunks
+  }
+
+  /** Ends the current chunk, and returns it unless it is empty. */
+  flush(): CartChunk[] {
+    const copies = this.#copies
+    const sizeBytes = this.#sizeBytes
+    if (copies.length === 0) return []
+    this.#copies = []
+    this.#sizeBytes = 0
+    // Equal replicas may be encoded differently, so the digest covers their content hashes.
+    const lines = copies.map((copy) => `${copy.user} ${copy.hash} ${copy.isUnfinished}`).toSorted()
+    return [{ digest: hash('sha256', lines.join('\n'), 'base64').slice(0, digestLength), copies, sizeBytes }]
+  }
+}

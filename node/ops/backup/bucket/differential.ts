@@ -1,0 +1,100 @@
+/** Differential backups: the log has all other changes, so they hold only the carts that have changed. */
+
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import { TimeSlice } from '../../../util/timing.ts'
+import { CartExport } from '../cart-export.ts'
+import type { CartCopy } from '../messages.ts'
+import { CartChunker, cartListItemSchema, type CartChunk, type CartListItem } from './cart-chunks.ts'
+import { getTimelineId, upload, type BucketContext } from './context.ts'
+import { formatStem, matchesKey, type Stored } from './keys.ts'
+import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
+
+/** A list is one object, which one turn of the event loop hashes. */
+const listSizeBytesMax = 8 * 1024 * 1024
+const blockSizeBytes = 64 * 1024
+const itemsPerTurn = 2_000
+
+/** Encodes a cart list in blocks, while the carts are read. */
+export class CartListEncoder {
+  readonly #isInFull: (digest: string) => boolean
+  readonly #chunker = new CartChunker()
+  readonly #blocks: Buffer[] = []
+  readonly #items: CartListItem[] = []
+  #pendingBytes = 0
+  /** The size of the blocks so far. */
+  sizeBytes = 0
+
+  constructor(isInFull: (digest: string) => boolean) {
+    this.#isInFull = isInFull
+  }
+
+  /** Adds a batch of `CartExport`. */
+  add(batch: readonly CartCopy[]): void {
+    for (const chunk of this.#chunker.add(batch)) this.#addChunk(chunk)
+  }
+
+  /** Returns the object, with `last` as its last items. */
+  finish(...last: CartListItem[]): Buffer {
+    for (const chunk of this.#chunker.flush()) this.#addChunk(chunk)
+    return encodeObject([...this.#blocks, encodeBlock([...this.#items, ...last])])
+  }
+
+  #addChunk({ digest, copies, sizeBytes }: CartChunk): void {
+    const isInFull = this.#isInFull(digest)
+    this.#items.push(isInFull ? digest : copies)
+    this.#pendingBytes += isInFull ? digest.length : sizeBytes
+    if (this.#pendingBytes < blockSizeBytes) return
+    const block = encodeBlock(this.#items.splice(0))
+    this.#blocks.push(block)
+    this.sizeBytes += block.byteLength
+    this.#pendingBytes = 0
+  }
+}
+
+/** Returns the chunks of the full backup that a list still refers to, or null if it can't be read. */
+async function readDigests({ bucket, clock }: BucketContext, key: string): Promise<Set<string> | null> {
+  const bytes = await bucket.get(key)
+  if (bytes === null || !matchesKey(key, bytes)) return null
+  const digests = new Set<string>()
+  const slice = new TimeSlice(clock, itemsPerTurn)
+  for (const item of decodeObject(bytes, cartListItemSchema)) {
+    if (typeof item === 'string') digests.add(item)
+    await slice.step()
+  }
+  return digests
+}
+
+/**
+ * Uploads the cart list that follows `previous`. Returns false if a full backup is needed instead, because
+ * `previous` is damaged, or too many carts have changed.
+ * @throws `storage-failed`, `no-primary`
+ */
+export async function uploadDifferential(
+  context: BucketContext,
+  previous: Stored<'carts'>,
+): Promise<boolean> {
+  const { backups, clusterTime, logger, metrics, raftDriver, stores } = context
+  const start = { index: raftDriver.appliedIndex, atMs: getTrustedMs(clusterTime) }
+  const digests = await readDigests(context, previous.key)
+  if (digests === null) return false
+  const list = new CartListEncoder((digest) => digests.has(digest))
+  const cartExport = new CartExport(context)
+  for await (const batch of cartExport.pages()) {
+    list.add(batch)
+    if (list.sizeBytes > listSizeBytesMax) return false
+  }
+  // An entry that a checkout has removed from these carts is in an order through `changedIndex`.
+  await backups.catchUp()
+  const changedIndex = stores.shop.lastChange().index
+  const fields = { ...start, upload: previous.upload, number: previous.number + 1, changedIndex }
+  const unreached = cartExport.unreached()
+  const bytes = list.finish({ carts: cartExport.users, unreached })
+  await upload(context, formatStem(getTimelineId(context), 'carts', fields), bytes)
+  if (unreached.length > 0) {
+    metrics.add('backups_incomplete_total')
+    logger.warn({ unreached }, 'a backup lacks the carts that only unreachable members have')
+  }
+  metrics.add('backups_taken_total')
+  logger.info({ sizeBytes: bytes.byteLength }, 'took a differential backup')
+  return true
+}

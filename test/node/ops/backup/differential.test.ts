@@ -1,0 +1,125 @@
+/** Backups that upload only the carts that have changed. */
+
+import { expect, test } from 'vitest'
+import type { ShopStores } from '../../../../node/modules.ts'
+import { isDifferentialEnough } from '../../../../node/ops/backup/bucket/backup-plan.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import { findText, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
+
+const everyMs = 10_000
+const email = 'ada@example.test'
+
+async function start(nodes: number, keep = 24) {
+  const { cluster, bucket } = await startShop(nodes, { everyMs, keep, replayShareMax: Infinity })
+  const backUp = () => cluster.runFor(everyMs + 4_000)
+  const addCart = (user = cluster.guest()) => cluster.add(user, cluster.primary!).then(() => user)
+  const startDay = async (day: number): Promise<void> => {
+    cluster.setClusterTime(day * dayMs)
+    await sell(cluster)
+    await backUp()
+  }
+  return { cluster, bucket, backUp, addCart, startDay }
+}
+
+function listCarts({ local: { carts } }: Pick<ShopStores, 'local'>): string[] {
+  return carts.users(null, 1_000).map((user) => `${user} ${carts.head(user)!.hash}`)
+}
+
+test('added, changed and deleted carts are restored, and a new writer uploads few others', async () => {
+  const { cluster, bucket, backUp, addCart, startDay } = await start(3)
+  const users = Array.from({ length: 250 }, () => cluster.guest())
+  for (const user of users) await addCart(user)
+  await backUp()
+  const readListBytes = (): number => bucket.objects.get(listKeys(bucket, 'carts').at(-1)!)!.byteLength
+  const allBytes = readListBytes()
+  await startDay(1)
+  await addCart(users[0])
+  await backUp()
+  await cluster.makePrimary(cluster.hosts.find((host) => host !== cluster.primary)!)
+  for (const { stores } of cluster.hosts) stores.local.carts.delete(users[1]!)
+  await addCart()
+  await backUp()
+  const { stores, carts } = await restore(bucket, { checksAll: true })
+  expect(listCarts(stores)).toEqual(listCarts(cluster.primary!.stores))
+  expect(carts).toBe(251)
+  expect(listKeys(bucket, 'full')).toHaveLength(2)
+  expect(readListBytes()).toBeLessThan(allBytes / 2)
+  const writes = bucket.writes.length
+  await backUp()
+  expect(bucket.writes).toHaveLength(writes)
+})
+
+test('going back before an order restores the cart that was ordered', async () => {
+  const { cluster, bucket, backUp, addCart } = await start(1)
+  const user = await addCart()
+  await backUp()
+  const before = listCarts(cluster.primary!.stores)
+  const toMs = wallStartMs + cluster.nowMs - 1_000
+  await sell(cluster, email, user)
+  await backUp()
+  const { stores, orders } = await restore(bucket, { toMs })
+  expect({ orders, carts: listCarts(stores) }).toEqual({ orders: 0, carts: before })
+  expect(listKeys(bucket, 'full')).toHaveLength(1)
+})
+
+test('a full backup and its log stay for as long as one of the newest backups needs them', async () => {
+  const { cluster, bucket, backUp, addCart, startDay } = await start(1, 3)
+  await sellAndCopy(cluster)
+  const toMs = wallStartMs + cluster.nowMs
+  const addBackups = async (count: number): Promise<void> => {
+    for (let left = count; left > 0; left -= 1) await addCart().then(backUp)
+  }
+  await addBackups(4)
+  expect(listKeys(bucket, 'carts')).toHaveLength(3)
+  await startDay(1)
+  expect((await restore(bucket, { toMs })).orders).toBe(1)
+  await addBackups(3)
+  expect(['full', 'carts', 'log'].map((kind) => listKeys(bucket, kind).length)).toEqual([1, 3, 0])
+  expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, carts: 9 })
+  expect(cluster.primary!.api.backupDamage.latest()).toBeNull()
+})
+
+test('erased data leaves the log and the cart lists within keep + 2 intervals', async () => {
+  const { cluster, bucket, backUp } = await start(1, 4)
+  const { api } = cluster.primary!
+  const { id, user } = await sell(cluster, email)
+  await cluster.run(api.orders.change(id, { to: 'shipped' }))
+  await backUp()
+  expect(findText(bucket, user).join()).toContain('/carts/')
+  await cluster.run(api.erasures.erase(email))
+  await cluster.runFor(6 * everyMs)
+  expect(findText(bucket, email)).toEqual([])
+  expect(findText(bucket, user).join()).not.toContain('/carts/')
+})
+
+test('a damaged cart list is refused by name, and it is replaced, as a deleted one is', async () => {
+  const { cluster, bucket, backUp, addCart } = await start(1)
+  await addCart().then(backUp)
+  await addCart().then(backUp)
+  await bucket.delete(listKeys(bucket, 'carts').at(-1)!)
+  await backUp()
+  expect((await restore(bucket)).carts).toBe(2)
+  const key = listKeys(bucket, 'carts').at(-1)!
+  bucket.objects.set(key, bucket.objects.get(key)!.toReversed())
+  await expect(restore(bucket)).rejects.toThrow(`${key} fails its checksum`)
+  expect((await restore(bucket, { allowIncomplete: true })).carts).toBe(1)
+  await cluster.poll('it is repaired', () =>
+    Boolean(cluster.primary!.api.backupDamage.latest()?.repairedAtMs),
+  )
+  expect((await restore(bucket)).carts).toBe(2)
+})
+
+test('a shop of 70 MB takes a full backup after many segments or a large import', async () => {
+  const { bucket } = await start(1)
+  const own = (await listBucket(bucket)).timelines[0]!
+  const full = own.full[0]!
+  const isEnough = (length: number, sizeBytes: number): boolean => {
+    const part = [{ ...own.part[0]!, key: 'part-70000000-nonce-checksum' }]
+    const segment = { ...own.log[0]!, through: full.index + 1, key: `log-${sizeBytes}-nonce-checksum` }
+    const log = Array.from({ length }, () => segment)
+    return isDifferentialEnough({ ...own, part, log }, full, { nowMs: full.atMs, erasedIndex: 0 })
+  }
+  expect([isEnough(273, 2_000), isEnough(1_000, 500), isEnough(1, 5e6)]).toEqual([true, false, false])
+})

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { readBackupKey } from '../../node/process/backup/backup-key.ts'
 import { isRecoveryFile } from '../../node/process/backup/recovery-file.ts'
 import { backupFlags, restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
@@ -17,7 +18,7 @@ const flagTable = {
   'backup-to': { ...backupFlags['backup-to'], help: 'what `verify` checks if it is given nothing else' },
   'backup-every': {
     ...backupFlags['backup-every'],
-    help: 'the nodes’ interval of full backups (default 1h)',
+    help: 'the nodes’ interval of backups (default 1h)',
   },
   'max-age': timeFlag(
     '`verify` fails if the newest state is older (default: twice --backup-every; none ' +
@@ -35,7 +36,7 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     )
   const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/offline.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
-  const isBucket = source.startsWith('s3:') || isRecoveryFile(source)
+  const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()
   const facts = await verifyRestorable(source, flags, ports)

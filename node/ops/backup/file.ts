@@ -20,7 +20,6 @@ const magic = Buffer.from('soukbak')
 const fileHeader = Buffer.of(...magic, formatVersion)
 const kinds = ['digest', 'carts', 'shop', 'summary', 'image'] as const
 const headerSizeBytes = 5
-const digestSizeBytes = 32
 /**
  * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt
  * length field from exhausting memory.
@@ -96,22 +95,6 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
   yield encodeDigestPart(digest)
 }
 
-/** Reads a backup file of any release, and returns whether it ends with the checksum of its other bytes. */
-export async function matchesDigest(
-  pieces: AsyncIterable<Uint8Array>,
-): Promise<{ readonly isIntact: boolean; readonly sizeBytes: number }> {
-  const digest = createHash('sha256')
-  let tail = Buffer.alloc(0)
-  let sizeBytes = 0
-  for await (const piece of pieces) {
-    const bytes = Buffer.concat([tail, piece])
-    tail = bytes.subarray(-headerSizeBytes - digestSizeBytes)
-    digest.update(bytes.subarray(0, bytes.byteLength - tail.byteLength))
-    sizeBytes += piece.byteLength
-  }
-  return { isIntact: tail.equals(encodeDigestPart(digest)), sizeBytes }
-}
-
 function corruptBackup(reason: string): SoukError {
   return new SoukError('invalid-request', `this is not a valid backup: ${reason}`)
 }
@@ -150,7 +133,12 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
 /** Opens a file at its start and returns a read function, which returns short only at end of file. */
 export type OpenFile = () => (sizeBytes: number) => Uint8Array
 /** A backup file whose checksum has been verified. */
-export type Backup = { readonly summary: Summary; readonly parts: () => Generator<Part> }
+export type Backup = {
+  readonly summary: Summary
+  readonly parts: () => Generator<Part>
+  /** Yields the carts in batches. All replicas of a cart are in the same batch. */
+  readonly carts: () => Iterable<CartCopy[]>
+}
 
 /**
  * Reads the whole file and verifies its checksum.
@@ -161,5 +149,10 @@ export function verifyBackup(open: OpenFile): Backup {
   for (const part of readParts(open())) last = part
   if (last?.kind !== 'summary') throw corruptBackup('it has no summary')
   const summary = summarySchema.parse(JSON.parse(Buffer.from(last.bytes).toString()))
-  return { summary, parts: () => readParts(open()) }
+  const parts = (): Generator<Part> => readParts(open())
+  const carts = () =>
+    parts()
+      .filter(({ kind }) => kind === 'carts')
+      .map(decodeCartsPart)
+  return { summary, parts, carts }
 }

@@ -23,11 +23,17 @@ function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
   return kind === 'invoice' ? 'sales' : 'refunds'
 }
 
-/** Returns the shipping that a document has at one rate. */
-function getShipping({ shipping, pricesIncludeTax, taxes }: Document, rate: string) {
-  const shares = shipping?.shares.filter((share) => share.rate === rate) ?? []
+/**
+ * Returns the shipping that a document has at one rate, less that of some credit notes. It rounds once, so a
+ * reversal cancels the invoice that follows it.
+ */
+function getShipping(document: Document, deducted: readonly Document[], rate: string) {
+  const { pricesIncludeTax, taxes } = document
+  const sumShares = ({ shipping }: Document): number =>
+    sum(shipping?.shares.map((share) => (share.rate === rate ? share.amount : 0)) ?? [])
+  const shares = [{ rate, amount: sumShares(document) - sum(deducted.map(sumShares)) }]
   const [line] = computeTaxes(shares, pricesIncludeTax, new Map(taxes.map((one) => [one.rate, one.parts])))
-  return { net: line?.net ?? 0, gross: line === undefined ? 0 : line.net + line.tax }
+  return { net: line!.net, gross: line!.net + line!.tax }
 }
 
 /**
@@ -54,16 +60,14 @@ export function addToTotals(connection: Connection, document: Document): void {
   const deducted = listDeducted(connection, document)
   for (const [index, { rate, net, tax, parts }] of taxes.entries()) {
     const reason = rate === '0' ? (exemption?.reason ?? '') : ''
-    const [own, ...earlier] = [document, ...deducted].map((one) => getShipping(one, rate))
-    const shipping = (['net', 'gross'] as const).map(
-      (side) => own![side] - sum(earlier.map((one) => one[side])),
-    )
+    const shipping = getShipping(document, deducted, rate)
     const add = (labels: readonly string[], count: number, amounts: readonly number[]) =>
       connection.run(upsert, ...key, ...labels, count, ...amounts.map((amount) => sign * amount))
     add([rate, reason, parts === undefined ? 'unnamed' : 'sum', ''], Number(index === 0), [
       net,
       tax,
-      ...shipping,
+      shipping.net,
+      shipping.gross,
     ])
     for (const part of parts ?? []) add([part.rate, reason, 'part', part.name], 0, [net, part.tax, 0, 0])
   }

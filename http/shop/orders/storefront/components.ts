@@ -183,9 +183,9 @@ export function describeBefore(i18n: I18n, order: OrderRecord, index: number) {
 
 /** Describes what an entry has taken off the order, which its items no longer show. */
 function listGone(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string[] {
-  const { previous, credit, exchange, isReturn } = entry
+  const { status, credit, exchange, isReturn } = entry
   const index = order.history.indexOf(entry)
-  if (previous !== undefined) return [i18n.t('order.before', describeBefore(i18n, order, index))]
+  if (status === 'edited') return [i18n.t('order.before', describeBefore(i18n, order, index))]
   if (credit === undefined) return []
   // The items of an exchange may have yet to come back.
   if (exchange !== undefined) return [formatCredited(order, index)]

@@ -30,7 +30,7 @@ const frozen = {
   Page: 'title body description image head',
   Slots: 'product head menu footer sitemap cart order adminOrder dashboard',
   Product: 'handle title path vendor category tags image variants',
-  Order: 'id number status total lines',
+  Order: 'id number status total balance lines',
   ShopEvent: 'id type timestamp data',
 }
 

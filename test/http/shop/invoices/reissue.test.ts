@@ -31,10 +31,13 @@ test('after a correction, the order’s page offers a new invoice, and a double 
     ['INV-000001', null, 26_488, buyerContact.name],
     ['CN-000001', 'INV-000001', 12_999, buyerContact.name],
     ['CN-000002', 'INV-000001', 13_489, buyerContact.name],
-    ['INV-000002', null, 26_488, 'Max'],
-    ['CN-000003', 'INV-000002', 12_999, 'Max'],
+    ['INV-000002', null, 13_489, 'Max'],
   ])
-  expect((await app.node.orders.get(id)).order).toEqual({ ...before, voidedDocuments: 3 })
+  expect((await app.node.orders.get(id)).order).toEqual({
+    ...before,
+    voidedDocuments: 3,
+    invoicedRevision: before.history.length,
+  })
   expect(await isOffered()).toBe(false)
   expect((await clerk.get('/admin/invoices/CN-000002')).text).toContain('withdraws invoice INV-000001')
 })

@@ -170,8 +170,13 @@ test(
         expectConsistent(order)
         states.add(order.record.payment)
       }
+      // What the invoice deducts is no part of the history.
+      const { invoicedRevision } = order.record
       for (const result of results)
-        expect(getOrderAtRevision(order.record, result.history.length)).toEqual(result)
+        expect(getOrderAtRevision(order.record, result.history.length)).toEqual({
+          ...result,
+          invoicedRevision,
+        })
       return order.record
     })
     const active = orders.filter(({ status }) => ['placed', 'paid', 'shipped'].includes(status))

@@ -98,7 +98,7 @@ test('a refund shows its amount first, applies once, and appears for shopper and
     expect((await clerk.post(`${path}/refund`, { ...fields, reference: 're' })).status).toBe(303)
   expect([await read(), await countLamps()]).toMatchObject([{ refunded: usd(13_569), balance: usd(0) }, 9])
   expect(await show(path)).toMatch(
-    /Partially refunded[^]*1 removed[^]*1 × Brass Lamp, shipping \(\$5.00\), restocked −\$135.69/,
+    /Partially refunded[^]*1 × \$129.99[^]*1 × Brass Lamp, shipping \(\$5.00\), restocked −\$135.69/,
   )
   expect(await show(`${path}/slip`)).toMatch(/Shipping method: Ground[^]*Brass Lamp LAMP 1 /)
   const own = await fetchFrom(app, `/orders/${id}`, { token, headers: { accept: 'text/html' } })

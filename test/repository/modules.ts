@@ -226,6 +226,7 @@ export const pureFiles = [
   'shop/orders/placing/outbox-plan',
   'shop/orders/changes/pending-erasure',
   'shop/orders/changes/correction',
+  'shop/orders/changes/credit-voids',
   'shop/orders/changes/marks',
   'shop/orders/changes/reissue',
   'shop/orders/changes/reopening',

@@ -133,7 +133,7 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
 }
 
-/** Returns the fields for the metadata of an order's line in a row. `stored` is the value that the line has. */
+/** Returns the fields for the metadata of an order's line in a row. `stored` is the line's value. */
 export function listTextFields(order: OrderRecord | null, line: number, row: number) {
   const entries = Object.entries(order?.lineMetadata?.[line] ?? {})
   return entries.map(([key, stored], index) => ({ name: `text${line}_${index}-${row}`, key, stored }))

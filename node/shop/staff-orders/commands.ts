@@ -325,8 +325,8 @@ export const requestPayment = command('order.request-payment', {
 })
 
 /**
- * Changes how an order's amount due will be paid, unless it has that method. The order gets a new deadline, and
- * its customer an e-mail. An invoice that asks for the money is issued anew.
+ * Changes how an order's amount due will be paid, unless it has that method. The order gets a new deadline,
+ * and its customer an e-mail. An invoice that asks for the money is issued anew.
  */
 export const setPaymentMethod = command('order.set-payment-method', {
   level: 1,

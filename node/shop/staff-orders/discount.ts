@@ -79,7 +79,7 @@ function creditReplaced(
   })
 }
 
-/** Returns the orders that share a code with a draft, with their covered lines `before` it and `beside` it. */
+/** Returns the orders that share a code with a draft, with their covered lines `before` and `beside` it. */
 function listHoldings(tables: OrderRows, subject: Subject, code: AppliedDiscount) {
   const holder = [subject.base, findReplaced(tables, subject)].find(
     (order) => findAgreedCode(tables, order)?.id === code.id,

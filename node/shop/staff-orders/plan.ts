@@ -161,8 +161,14 @@ function findDiscount(
   if (code === null) return undefined
   if (code === held?.code) return held
   if (code === findInheritedCode(tables, subject)?.code) return undefined
-  const discount = discounts.get(code)
-  if (discount === null) return { reason: 'unknown' }
+  const stored = discounts.get(code)
+  if (stored === null) return { reason: 'unknown' }
+  // A code that an edit has removed comes back as it was agreed, if a use is left.
+  const earlier = getEdited(subject)?.history.map(({ previous }) => previous?.quote?.discountCode)
+  const agreed = earlier?.findLast((one) => one?.id === stored.id)
+  const discount = agreed
+    ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
+    : stored
   const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, subject)

@@ -100,6 +100,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       ]
     },
   )
+  const none = html`<p>${branding.admin.t('order.noItems')}</p>`
   // The labels are in the admin's language, and the numbers follow the shop's locale.
   const mixed = {
     t: branding.admin.t.bind(branding.admin),
@@ -107,7 +108,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
     percent: i18n.percent.bind(i18n),
   }
   return html`<section class="box">
-    ${rows.length === 0 ? html`<p>${mixed.t('order.noItems')}</p>` : table('list amounts lines order-lines', [], rows)}
+    ${rows.length === 0 ? none : table('list amounts lines order-lines', [], rows)}
     <div class="order-totals">${totalsHtml(mixed, quote, currency)}</div>
   </section>`
 }
@@ -146,7 +147,7 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   return section(t('Customer'), card)
 }
 
-/** Asks what has become of the items that an exchange replaces. There is no default, because money depends on it. */
+/** Asks whether an exchange's items have come back. There is no default, because money depends on it. */
 function returnQuestion(first: { readonly number: string }, isLimited: boolean): Html {
   const answer = (value: string, label: string): Html =>
     html`<label class="check"

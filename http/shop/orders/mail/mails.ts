@@ -204,7 +204,7 @@ const trackingChanged: Compose = (shop, order, number) => {
   }
 }
 
-/** Says what becomes of the money of a canceled exchange. What its return has paid goes back to that order. */
+/** Says what becomes of the money of a canceled exchange. Its offset goes back to the first order. */
 function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonly number: string }): Block[] {
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const offset = sumOffset(order)

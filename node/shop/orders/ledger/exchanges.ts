@@ -18,8 +18,8 @@ export type ReadOrder = (id: OrderId) => OrderRecord
 export type OffsetChange = { readonly exchange: OrderId; readonly amount: number }
 
 /**
- * Returns the exchanges for an order's items, oldest first. Each has the index of the history `entry` with its
- * return, and the `value` of that, which is 0 once it is voided.
+ * Returns the exchanges for an order's items, oldest first. Each has the index of the history `entry` with
+ * its return, and the `value` of that, which is 0 once it is voided.
  */
 export function listExchanges({ history }: OrderRecord) {
   return history.flatMap(({ exchange, credit }, entry) => {

@@ -80,7 +80,7 @@ export class ModelOrder {
     }
   }
 
-  /** Returns the exchange of a unit for one item. It has the code, and the goodwill for which no room is left. */
+  /** Returns the exchange of a unit for one item. It has the code, and the goodwill that no longer fits. */
   exchange(name: string, item: string): ModelOrder {
     const exchange = new ModelOrder(this.#isNet, this.#share)
     exchange.add({ [item]: 1 }, [{ name, each: this.remove(name, 1, true) }])

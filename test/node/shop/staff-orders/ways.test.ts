@@ -115,7 +115,7 @@ test('one edit, two edits and exchanges cost the same, before and after the pick
         items: units.toSorted(),
         discount: values[discountCode ?? 'none'],
       })
-      // On net prices, each exchange rounds its tax, and leaves the others' shares of an amount at their rates.
+      // On net prices, each exchange rounds its tax, and does not divide an amount anew among the rates.
       const isMixed = discountCode === 'TEN' && [old, ...units].includes('book')
       const slack = isGross || way < edited.length ? 0 : isMixed ? 121 : 1
       expect(Math.abs(balance - ways[0]!.balance), `way ${way}`).toBeLessThanOrEqual(slack)
@@ -194,6 +194,15 @@ describe('a code', () => {
     shop.change(exchange, undo)
     expect(shop.describe(id)).toMatchObject({ balance: 4_000, discount: 3_000 })
     expect(() => shop.change(exchange, 'reopened')).toThrow('used up')
+  })
+
+  test('that an edit has removed comes back as it was agreed, also after its end', () => {
+    const shop = new Shop()
+    const id = shop.sell({ S: 1 }, 'TEN')
+    shop.edit(id, { S: 1 }, { discountCode: null })
+    shop.run({ kind: 'discount.put', fields: { ...shop.voter.shop.discounts.get('TEN')!, isEnabled: false } })
+    shop.edit(id, { S: 1 }, { discountCode: 'TEN' })
+    expect(shop.balance(id)).toBe(0)
   })
 
   test('moves to another exchange, and back when that is undone', () => {

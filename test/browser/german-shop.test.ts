@@ -136,7 +136,13 @@ async function refundBook(page: Page): Promise<void> {
 
 async function readDocuments(page: Page): Promise<void> {
   await page.reload()
-  await inspect(page, 'de-order-refunded', '4 × 12,90 € · 1 entfernt', 'Bezahlt 96,25 € Erstattet 11,61 €')
+  await inspect(
+    page,
+    'de-order-refunded',
+    '3 × 12,90 €',
+    'Kochbuch · 1 entfernt',
+    'Bezahlt 96,25 € Erstattet 11,61 €',
+  )
   await follow(page, 'Rechnung INV-000001')
   await expectText(
     page,

@@ -165,7 +165,7 @@ function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): str
 }
 
 /** Returns lines as text, such as `2 × Mug, 1 × Shirt`. */
-export function formatUnits(lines: OrderRecord['lines']): string {
+function formatUnits(lines: OrderRecord['lines']): string {
   return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
 }
 

@@ -199,7 +199,8 @@ async function dismissPacker(owner: Page, packer: Page): Promise<void> {
   await follow(owner, 'Pat')
   await owner.getByText('Remove staff member', { exact: true }).click()
   await follow(owner, 'Yes, remove staff member')
-  await packer.reload()
+  // Access ends within a second.
+  await expect.poll(() => packer.reload().then(() => packer.url())).toContain('/admin/login')
   await see(packer, 'Your session has ended.')
 }
 

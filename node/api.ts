@@ -48,7 +48,7 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
      * Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there
      * was none.
      */
-    timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
+    timelineOffset: () => stores.shop.timelines.ofCluster<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
     /** Passes on the home server that the user's session names, which saves this node a lookup. */

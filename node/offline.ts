@@ -6,10 +6,11 @@ import { createIdentity } from './core/network/transport.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { loadCode } from './lifecycle/code.ts'
 import { application } from './modules.ts'
-import { compareWithBackup, type BackupSource } from './process/backup/backup-target.ts'
+import { compareWithBackup, tryOpenBucket, type BackupSource } from './process/backup/backup-target.ts'
 import type { GatewayFlags } from './process/flags/gateway-flags.ts'
 import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
 import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
+import { createTakeoverPorts, type TakeoverFlags } from './process/recovery/takeover-ports.ts'
 import { systemLogger, systemRandom } from './process/runtime/system.ts'
 import { createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
 import type { GatewayPort } from './shop/payments/port.ts'
@@ -30,7 +31,7 @@ export async function openGateways(flags: GatewayFlags, files: readonly string[]
  * operator.
  */
 export async function recoverNode(
-  flags: RecoveryChoice & BackupSource & { readonly data: string },
+  flags: RecoveryChoice & BackupSource & TakeoverFlags & { readonly data: string },
 ): Promise<string> {
   using stores = closing(openForRecovery(application, flags.data))
   const directory = getImageDirectory(flags.data)
@@ -38,6 +39,7 @@ export async function recoverNode(
     random: systemRandom(),
     logger: systemLogger({ level: 'warn', base: {} }),
     compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
+    takeover: createTakeoverPorts(flags, tryOpenBucket(flags), flags.backupTo),
     images: { has: (name) => existsSync(join(directory, name)), store: createImageWriter(directory) },
   })
 }

@@ -24,7 +24,7 @@ export function guardOutput({ smtp, post }: OutputPorts, getFence: () => Timelin
     connectionsMax,
     async send(mail) {
       const refusal = await getFence().permit()
-      return refusal === null
+      return refusal === null || (refusal === 'replaced' && mail.isLastNotice === true)
         ? await send(mail)
         : { failedAt: 'connection', status: null, text: refusals[refusal] }
     },

@@ -1,4 +1,4 @@
-import { backupFlags, restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
+import { restoreFlags, s3Flags, takeoverFlags } from '../../node/process/flags/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 
@@ -7,6 +7,7 @@ export const command = defineCommand({
   summary: 'force a new cluster from a surviving node after a permanent loss of quorum',
   details:
     'It compares this node with the shop’s backup, and adds the changes that only the bucket has.\n' +
+    'It refuses while a member or the shop’s URL responds, or a primary still uses the backup.\n' +
     'Without --confirm, it only prints this node’s state and the confirmation text.',
   examples: ['souk recover --data /var/lib/souk'],
   operands: [],
@@ -14,7 +15,8 @@ export const command = defineCommand({
     data: { value: 'DIR', help: 'data directory of the stopped node' },
     confirm: { value: 'TEXT', help: 'confirm that the other nodes are lost', optional: true, typed: true },
     copy: restoreFlags.copy,
-    'backup-to': { ...backupFlags['backup-to'], help: 'the shop’s backups (default: this host’s setting)' },
+    force: restoreFlags.force,
+    ...takeoverFlags,
     ...s3Flags,
   },
   async run({ flags }) {

@@ -1,4 +1,4 @@
-import { restoreFlags, s3Flags } from '../../node/process/flags/backup-flags.ts'
+import { restoreFlags, s3Flags, takeoverFlags } from '../../node/process/flags/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { inheritOwner } from '../host/ownership.ts'
 
@@ -8,6 +8,7 @@ export const command = defineCommand({
   details:
     'With --data, it creates the first node of a new cluster: a --copy, for a rehearsal.\n' +
     'With --take-over instead, it becomes the live shop, and the old one stops for good.\n' +
+    'A takeover refuses while the old shop still runs, unless you add --force.\n' +
     'Start that node as usual, and all others with empty data directories.\n' +
     'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
   examples: [
@@ -20,6 +21,7 @@ export const command = defineCommand({
     data: { value: 'DIR', help: 'empty data directory for the first node', optional: true, typed: true },
     ...restoreFlags,
     yes: { help: 'give up what came after --to', typed: true },
+    ...takeoverFlags,
     ...s3Flags,
     json: { help: 'print JSON' },
   },

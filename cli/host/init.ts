@@ -10,6 +10,7 @@ import { UsageError, type FlagValues } from '../../node/process/flags/command-li
 import type { NodeFlags } from '../../node/process/flags/flags.ts'
 import { canConnect } from '../../node/process/hosts/enrollment.ts'
 import { filterVariables, isShared } from '../../node/process/hosts/host-settings.ts'
+import type { TakeoverFlags } from '../../node/process/recovery/takeover-ports.ts'
 import { ClusterClient } from '../client.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -85,7 +86,7 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
 async function checkHost(
   host: Host,
   { settings, flags }: ReturnType<Host['preview']>,
-  { domain, restore, copy, skipChecks }: InitCall['flags'],
+  { domain, restore, copy, force, skipChecks }: InitCall['flags'],
 ): Promise<string> {
   await using preflight = new Preflight(host.machine, settings, skipChecks)
   await preflight.holdPorts()
@@ -112,7 +113,7 @@ async function checkHost(
   }
   await Promise.all([
     // If no address is known to be this host's, one of the others may be.
-    ...(own.length === 0 ? [] : others.map(checkPeer)),
+    ...(own.length === 0 || force ? [] : others.map(checkPeer)),
     preflight.checkAdminName(),
     preflight.checkAcme(flags),
     preflight.checkBackups(flags, { isNewShop: restore === null, mayWrite: !copy }),
@@ -123,14 +124,24 @@ async function checkHost(
   return flags.p2pPublic ?? withPortOf(address ?? domain, flags.p2p)
 }
 
-async function restoreShop(host: Host, flags: InitCall['flags'], source: string, s3: S3Flags): Promise<void> {
+async function restoreShop(
+  host: Host,
+  flags: InitCall['flags'],
+  source: string,
+  settings: S3Flags & TakeoverFlags,
+): Promise<void> {
   const { dataDirectory, machine } = host
   // A node that started without a cluster has left empty databases.
   if (host.readClusterId() === null)
     for (const name of globSync('{log,shop,local}.db{,-wal,-shm}', { cwd: dataDirectory }))
       rmSync(join(dataDirectory, name))
   machine.report(`Restoring ${source}.`)
-  const facts = await restoreFrom(source, { ...flags, ...s3, data: dataDirectory }, createRestorePorts())
+  const report = (line: string): void => machine.report(line)
+  const facts = await restoreFrom(
+    source,
+    { ...flags, ...settings, report, data: dataDirectory },
+    createRestorePorts(),
+  )
   for (const fact of facts.filter((line) => !/^(start this node|old hosts)/.test(line)))
     machine.report(`  ${fact}`)
   await host.writeFile(restoreRecordName, describeRestore(host, flags))
@@ -178,11 +189,11 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     // A key that was just created reads no backup.
     const hasKey = [call.variables, stored].some((settings) => 'SOUK_BACKUP_KEY_FILE' in settings)
     const backupKeyFile = findRecoveryFile(flags) ?? (hasKey ? preview.flags.backupKeyFile : null)
-    if (!hasData) await restoreShop(host, flags, flags.restore, { ...preview.flags, backupKeyFile })
     const hasSecret = [call.variables, stored].some((settings) => 'SOUK_SECRET_FILE' in settings)
     if (flags.takeOver && findRecoveryFile(flags) === null && !hasSecret) machine.report(withoutRecoveryFile)
     else if (flags.takeOver && 'SOUK_BACKUP_TO' in call.variables)
       machine.report('Old hosts stop by themselves only if this --backup-to is theirs.')
+    if (!hasData) await restoreShop(host, flags, flags.restore, { ...preview.flags, backupKeyFile })
     changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({
@@ -198,6 +209,7 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   if (flags.restore !== null) chooseCopy(flags)
   else if (flags.to !== null || flags.takeOver || flags.copy || flags.recoveryFile !== null)
     throw new UsageError('--to, --take-over, --copy and --recovery-file have no effect without --restore')
+  if (flags.force && !flags.takeOver) throw new UsageError('--force has no effect without --take-over')
   if (flags.restore !== null && variables['SOUK_CURRENCY'])
     throw new UsageError('--currency: a restored shop keeps its currency')
   if (host.readClusterId() === null) return await createShop(host, call, false)

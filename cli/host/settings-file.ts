@@ -75,7 +75,7 @@ export function readCommandDefaults(): Variables {
   const settings = parseSettings(text)
   trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '', ['ENOENT', 'EACCES']) ?? '')
   const backups = Object.entries(settings).filter(([name]) =>
-    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|S3_)/.test(name),
+    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|PUBLIC_URL$|SECRET_FILE$|S3_)/.test(name),
   )
   return { ...Object.fromEntries(backups), SOUK_URL: toLocalUrl(settings) }
 }

@@ -23,8 +23,16 @@ import { wireCore, type Core } from './wiring.ts'
 const transferTimeoutMs = 2_500
 /** The time allowed for the last messages to be sent before the transport stops. */
 const lingerMs = 200
+/** How long a replaced node may take to save its last changes and to tell the owners. */
+const retirementTimeoutMs = 5_000
 
-type BackgroundService = { start?(): void; flushBeforeStop?(): Promise<void>; stop?(): void }
+type BackgroundService = {
+  beforeStart?(): Promise<void>
+  start?(): void
+  flushBeforeStop?(): Promise<void>
+  beforeRetirement?(reason: string): Promise<void>
+  stop?(): void
+}
 
 /**
  * A node without its HTTP server. The simulator runs it with a fake network, a virtual clock and in-memory
@@ -79,16 +87,22 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.parts = { ...core, ...services } as this['parts']
     this.parts.discovery.clusterKnown.on(() => this.#setHello())
     stores.shop.replaced.on(() => this.#setHello())
-    this.parts.fence.replaced.on((reason, record) => this.#retireStaleData(reason, record))
+    this.parts.fence.replaced.on((reason, record) => {
+      // A node that has only just started has taken no request, and has no news for anybody.
+      const last = this.parts.fence.wasLive ? this.#moduleServices : []
+      this.#retireStaleData(reason, record, last)
+    })
   }
 
   /** Bootstraps, joins or resumes. Resolves once the node listens; it becomes a member and ready later. */
   async start(): Promise<void> {
-    this.#setHello()
     // A killed process may have left writes in the page cache. Fsync them before this process acknowledges
     // them.
     await this.#options.stores.local.flushed()
+    for (const service of this.#moduleServices)
+      if (service.beforeStart && !this.#clock.isStopped) await service.beforeStart()
     if (this.#clock.isStopped) return
+    this.#setHello()
     await this.#options.transport.start(this.#transportHandlers())
     if (this.#clock.isStopped) return
     this.parts.readiness.started()
@@ -116,22 +130,31 @@ export class ClusterNode<Modules extends readonly Module[]> {
 
   #onRollbackDetected(reason: string): void {
     if (!this.#clock.isStopped) this.parts.failureDetector.announceShutdown({ isStale: true })
-    this.#retireStaleData(reason, null)
+    this.#retireStaleData(reason, null, [])
   }
 
   /**
    * Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it
-   * exits.
+   * exits. The `services` finish their work first, while nothing commits anymore.
    */
-  #retireStaleData(reason: string, fencing: FencingRecord | null): void {
+  #retireStaleData(
+    reason: string,
+    fencing: FencingRecord | null,
+    services: readonly BackgroundService[],
+  ): void {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
-    this.#halt()
+    const tasks = services.flatMap((service) => service.beforeRetirement?.(reason) ?? [])
+    this.parts.raftDriver.stop()
+    if (tasks.length === 0) this.#halt()
     ignoreDiskFull(logger, 'the stale directory will be detected again after a restart', () =>
       stores.log.markStale(reason),
     )
     this.#setHello(fencing)
-    clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
+    void Promise.race([Promise.allSettled(tasks), pause(clock, retirementTimeoutMs)]).then(() => {
+      if (!this.#clock.isStopped) this.#halt()
+      clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
+    })
   }
 
   /** Shuts down gracefully, after transferring the primary role. */
@@ -230,6 +253,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
       knows: (peer) => this.#incarnations.knows(peer),
+      history: () => this.#incarnations.history(),
     }
   }
 

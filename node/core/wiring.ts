@@ -2,6 +2,7 @@
  * Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction.
  */
 
+import { minuteMs } from '../util/durations.ts'
 import type { Environment } from '../util/environment.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
@@ -85,6 +86,7 @@ function wireLog(options: Options) {
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
+  readiness.add(() => (raftDriver.isCatchingUp ? 'is applying the changes from its backup' : null))
   readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
   return {
     ...base,
@@ -158,6 +160,8 @@ export function wireCore(options: Options) {
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
   const fence = new TimelineFence(cluster)
+  // Long enough for a network or a mount that comes up after the node.
+  cluster.log.areJobsHeld = () => fence.mayBeOutdated(2 * minuteMs)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
   const reports = new ReportRunner(cluster)

@@ -17,9 +17,10 @@ import { createDownloader } from '../process/network/downloader.ts'
 import { createUrlCheck, createHttpPoster } from '../process/network/http-client.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
 import { startLoadMeter } from '../process/runtime/load-meter.ts'
-import { readDiskSpace, systemPasswordHasher } from '../process/runtime/system.ts'
+import { readDiskSpace, restartProcess, systemPasswordHasher } from '../process/runtime/system.ts'
 import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
+import { BehindBackupError } from '../util/errors.ts'
 import type { ProcessContext } from './context.ts'
 import { fail } from './stop.ts'
 
@@ -91,7 +92,12 @@ export function createNode(
     signer: keyring,
     currentTrace,
     currentActor,
-    onFatal: (error) => fail(logger, error, 'this node cannot continue'),
+    onFatal: (error) => {
+      if (!(error instanceof BehindBackupError)) fail(logger, error, 'this node cannot continue')
+      logger.warn({ reason: error.message }, 'restarting')
+      context.watchdog.relax()
+      restartProcess()
+    },
     ...context.backupTarget.ports,
   })
   return node

@@ -8,6 +8,7 @@ import { type DnsResolver, formatAddress, parseAddress, type Address } from '../
 import { findListenHosts } from '../core/network/listen.ts'
 import { systemClock } from '../process/runtime/system.ts'
 import { getImageDirectory } from '../process/storage/image-directory.ts'
+import { seePage } from '../util/pages.ts'
 import type { ProcessParts } from './context.ts'
 import type { Shutdown } from './stop.ts'
 
@@ -15,10 +16,17 @@ import type { Shutdown } from './stop.ts'
 const httpDelayMaxMs = 2 * startupWaitMaxMs
 
 /** Logs which member, release and extensions are starting. */
-export function logStart({ stores, logger, version, extensions }: ProcessParts): void {
+export function logStart({ flags, stores, logger, version, extensions }: ProcessParts): void {
   const identity = stores.log.identity()
   const { starts } = stores.log.incarnation()
   logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
+  const { atMs } = stores.shop.lastChange()
+  if (flags.backups === null && atMs > 0)
+    logger.info(
+      { lastChange: new Date(atMs).toISOString() },
+      'without --backup-to, only another member can tell whether this disk is an old snapshot. If it is, ' +
+        `later orders may be lost, and their numbers given again. ${seePage('snapshots')}`,
+    )
   for (const { name, hash, gateways } of extensions)
     logger.info({ extension: name, hash, gateways: gateways.map(({ id }) => id) }, 'loaded an extension')
 }

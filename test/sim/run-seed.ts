@@ -1,3 +1,4 @@
+import { runHostCopies } from './faults/host-copies.ts'
 import { Killed } from './machines/disk.ts'
 import { runSimulation, type SimulationResult } from './simulation.ts'
 
@@ -24,6 +25,10 @@ const stackTraceFramesMax = 3
 export async function runSeed(seed: number, trace: boolean): Promise<SeedReport> {
   if (!trace) Error.stackTraceLimit = stackTraceFramesMax
   const result = await runSimulation({ seed, trace })
+  const copies = await runHostCopies(seed, { trace })
+  result.violations.push(...copies.violations.map((text) => `${text} (after: ${copies.faults.join('; ')})`))
+  result.events = result.events.concat(copies.events)
+  for (const name of copies.faults) result.faults[name] = (result.faults[name] ?? 0) + 1
   const rejections = unhandled.splice(0).map((error) => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     return `P9: unhandled rejection: ${text}`

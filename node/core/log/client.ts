@@ -46,6 +46,8 @@ type ProposeOptions = { timeoutMs?: number; waitLocal?: boolean }
 
 /** Gives any node access to the replicated log: proposes commands at the primary, and queries voters. */
 export class LogClient {
+  /** Returns whether a higher layer wants background jobs to wait. */
+  areJobsHeld = (): boolean => false
   readonly #options: LogClientOptions
   /** Waiters for entries that this node appended but has not yet applied, by log index. */
   readonly #entries = new WaiterMap<AppliedEntry>()
@@ -130,7 +132,7 @@ export class LogClient {
    * a voter that has just gone. `CrashGuard` decides once it is back.
    */
   mayRunJobs(): boolean {
-    if (!this.isPrimary()) return false
+    if (!this.isPrimary() || this.areJobsHeld()) return false
     const { failureDetector, primaryTracker } = this.#options
     const voters = primaryTracker.voters()
     const absent = voters.filter((id) => !failureDetector.alive(id))

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
 import type { SoukError } from '../../util/errors.ts'
@@ -52,6 +53,9 @@ export class RaftDriver {
   #inbox: RaftInput[] = []
   readonly #cycleTask: CoalescedTask
   #stopped = false
+  #isSuspended = false
+  /** This node does not lead until it has applied this index, so that no job acts on older rows. */
+  #catchUpIndex: LogIndex = 0
   #lastStatus = ''
   #isFollower = true
   #canLead = true
@@ -105,6 +109,7 @@ export class RaftDriver {
       self: selfId,
       ...toRaftTiming(nodeConfig),
       random: () => random.next(),
+      createNoopData: (term) => hash('sha256', `${stores.log.incarnation().id} ${term}`).slice(0, 16),
       log: stores.log,
       hardState: stores.log.hardState(),
       // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of
@@ -119,6 +124,26 @@ export class RaftDriver {
    */
   wakeUp(): void {
     this.#cycleTask.schedule()
+  }
+
+  /**
+   * Keeps Raft from running while `work` adds committed entries to the stores, and continues from what they
+   * hold then. `work` resolves with the last index that it has added, or 0. Call it before `start`.
+   */
+  async catchUp(work: () => Promise<LogIndex>): Promise<void> {
+    this.#isSuspended = true
+    this.#catchUpIndex = await work()
+    if (this.#stopped) return
+    this.#commitIndex = Math.max(this.#catchUpIndex, this.appliedIndex)
+    this.#raft = this.#coreFromDisk()
+    this.#inbox = this.#inbox.filter(({ kind }) => kind !== 'tick' && kind !== 'snapshot-installed')
+    this.#ticks.discardElapsed()
+    this.#isSuspended = false
+  }
+
+  /** Whether entries that `catchUp` has added are not applied yet. */
+  get isCatchingUp(): boolean {
+    return this.appliedIndex < this.#catchUpIndex && this.#options.stores.shop.replicationMode() === 'log'
   }
 
   start(): void {
@@ -271,7 +296,7 @@ export class RaftDriver {
    * a transfer, then steps down.
    */
   #updateCanLead(): void {
-    const isApplying = !this.lacksState() && this.#applier.halted === null
+    const isApplying = !this.lacksState() && !this.isCatchingUp && this.#applier.halted === null
     const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying
     if (can === this.#canLead) return
     this.#canLead = can
@@ -287,7 +312,7 @@ export class RaftDriver {
    * Inputs that arrive during the fsync are batched for the next cycle.
    */
   async #runCycle(): Promise<void> {
-    if (this.#stopped) return
+    if (this.#stopped || this.#isSuspended) return
     try {
       const restart = this.#options.stores.log.pendingRestart()
       if (restart !== null) await this.#waitForDisk(restart, true)

@@ -7,6 +7,7 @@ import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
 import { isInEffect, type ClusterLevel, type Feature } from './feature-level.ts'
+import type { Generations } from './generations.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
@@ -80,6 +81,15 @@ export class LogRows {
     this.meta.set('log_checksum', checksum)
   }
 
+  /** Returns the generations of the applied entries, including those before a restore. */
+  generations(): Generations {
+    return this.meta.get<Generations>('generations', [])
+  }
+
+  setGenerations(generations: Generations): void {
+    if (generations !== this.generations()) this.meta.set('generations', generations)
+  }
+
   /**
    * Returns the index and time of the last applied command that was not the cluster's own housekeeping, or
    * zeros.
@@ -126,6 +136,7 @@ export class LogRows {
   clearApplied(): void {
     this.meta.delete('applied')
     this.meta.delete('log_checksum')
+    this.meta.delete('generations')
   }
 
   /**

@@ -10,6 +10,7 @@ import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, incarnationIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { seePage } from '../../util/pages.ts'
+import { generationsSchema } from '../log/generations.ts'
 import { describeMove } from '../sqlite/format.ts'
 
 /**
@@ -77,6 +78,8 @@ export const helloSchema = z.object({
    * copy.
    */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
+  /** The sender's last applied entry, and its latest generations. */
+  history: z.object({ index, generations: generationsSchema }).optional(),
   /** The record of the sender's cluster, or the one that has just stopped the sender. */
   fencing: fencingRecordSchema.optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */

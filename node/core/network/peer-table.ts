@@ -219,7 +219,8 @@ export class PeerTable {
 
   hello(to: MemberId): Hello {
     assert(this.#localHello !== null, 'setHello must come before the first stream')
-    return { ...this.#localHello, knows: this.#handlers?.knows(to) ?? null }
+    const history = this.#handlers?.history?.()
+    return { ...this.#localHello, ...(history && { history }), knows: this.#handlers?.knows(to) ?? null }
   }
 
   /** Verifies a peer's proof of the cluster secret. Throws a `SoukError` to reject the peer. */

@@ -47,6 +47,8 @@ export interface TransportHandlers {
    * rollback.
    */
   knows(peer: MemberId): Hello['knows']
+  /** Returns where this node's history ends now, so that the peer can detect a fork. */
+  history?(): Hello['history']
 }
 
 /** Gossip bytes since startup, including forwarded and control messages. */

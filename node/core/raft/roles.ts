@@ -106,7 +106,8 @@ export function becomePrimary(core: RaftState): void {
   core.progress.clear()
   syncProgress(core)
   core.termStartIndex = core.log.lastIndex + 1
-  core.append({ index: core.termStartIndex, term: core.term, kind: 'noop', data: '' })
+  const data = core.options.createNoopData?.(core.term) ?? ''
+  core.append({ index: core.termStartIndex, term: core.term, kind: 'noop', data })
 }
 
 /** Adds and removes `Progress` records to match the current configuration. */

@@ -5,7 +5,7 @@ import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
  */
 export type RaftConfig = { readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] }
 
-/** `command` and `config` entries hold JSON. An empty `noop` entry begins each term. */
+/** `command` and `config` entries hold JSON. A `noop` entry begins each term. */
 export type EntryKind = 'command' | 'config' | 'noop'
 /** An entry of the replicated log. */
 export type LogEntry = {
@@ -188,6 +188,8 @@ export type RaftOptions = {
   readonly leaseMs: number
   /** Returns a uniformly distributed number in [0, 1). */
   readonly random: () => number
+  /** Returns the data of the no-op entry with which this member begins a term. The default is none. */
+  readonly createNoopData?: (term: Term) => string
   readonly log: LogReader
   readonly hardState: HardState
   /** An index known to be committed. At startup it is the applied index. */

@@ -6,6 +6,7 @@ import { finalizeUpgrade, membersChanged } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
 import type { AppliedEntry, StateMachine } from '../log/commands.ts'
 import { findLevelRefusal } from '../log/feature-level.ts'
+import { extendGenerations } from '../log/generations.ts'
 import type { AppliedState } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
 import type { LogEntry, RaftConfig } from '../raft/types.ts'
@@ -132,6 +133,8 @@ export class Applier implements StateMachine {
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
       shop.setLogChecksum(checksum)
+      const entries = parsed.map(({ entry }) => entry)
+      shop.setGenerations(extendGenerations(shop.generations(), entries))
       shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
       const change = parsed.findLast(({ data }) => data !== null && data.isHousekeeping !== true)?.data
       if (change) shop.setLastChange(change.index, change.atMs)

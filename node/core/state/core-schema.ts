@@ -34,6 +34,7 @@ export const coreStorage: StorageDefinition = {
     calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
     log_checksum: { scope: 'voters', backup: false, scrub: false },
+    generations: { scope: 'voters', scrub: false },
     replay_barrier: { scope: 'voters', backup: false, scrub: false },
     last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },

@@ -73,9 +73,12 @@ export class ShopDatabase extends CoreRows {
     return fileSnapshot({ kind: 'make', snapshot: kind, ...files }, this.#threads)
   }
 
-  /** Returns a sink that receives a snapshot and installs it in place of this database. */
-  receive(kind: SnapshotKind): SnapshotSink {
-    const options = { kind, connection: this.connection, rows: this, own: () => this.#minimumState() }
+  /**
+   * Returns a sink that receives a snapshot and installs it in place of this database. With `isRewind`, it
+   * may be older than these rows.
+   */
+  receive(kind: SnapshotKind, isRewind = false): SnapshotSink {
+    const options = { kind, connection: this.connection, rows: this, own: () => this.#minimumState(isRewind) }
     return this.#directory === null
       ? createMemorySink(options)
       : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads, this.#fileLock)
@@ -124,9 +127,11 @@ export class ShopDatabase extends CoreRows {
    * Returns the state that an incoming snapshot must not be older than. If this node's rows have diverged
    * from the other voters', a snapshot with any catalog version is accepted.
    */
-  #minimumState(): ShopState {
+  #minimumState(isRewind: boolean): ShopState {
     const state = readShopState(this)
-    return this.diverged() === null ? state : { ...state, catalog: { ...state.catalog, version: 0 } }
+    const catalog = { ...state.catalog, version: 0 }
+    if (isRewind) return { ...state, catalog, applied: { ...state.applied, index: 0 } }
+    return this.diverged() === null ? state : { ...state, catalog }
   }
 
   #temporaryFile(prefix: string): string {

@@ -15,7 +15,7 @@ import { alertsHeartbeat, recipientsMax, type AlertsReport } from './messages.ts
 import { Notifier, type NotifierContext } from './notifier.ts'
 import { alertSetting, alertTestSetting } from './settings.ts'
 import type { AlertStatus, AlertTest } from './status.ts'
-import { renderTest } from './text.ts'
+import { renderRetirement, renderTest } from './text.ts'
 
 const tickMsMax = 5_000
 const ticksPerAlertMin = 10
@@ -131,6 +131,20 @@ export class AlertService {
       })),
       lastNotice: notice && { at: formatInstant(notice.atMs), isSent: notice.isTold },
     }
+  }
+
+  /** Tells the owners at once, because no node of this cluster will be left to raise an alert. */
+  async beforeRetirement(reason: string): Promise<void> {
+    const { log, logger, mail, nodeConfig, readShopProfile, selfId, stores } = this.#context
+    if ((log.primary()?.id ?? selfId) !== selfId || !mail.canSend()) return
+    const content = { ...renderRetirement(readShopProfile(), nodeConfig.node, reason), isLastNotice: true }
+    // Members that stop one after the other send one Message-ID.
+    const key = `retirement ${stores.local.clusterId()} ${reason}`
+    const send = async (to: string): Promise<void> => {
+      const { problem, answer } = await mail.sendDirectly({ ...content, to }, `${key} ${to}`)
+      if (problem !== null) logger.warn({ reason: answer }, 'failed to tell an owner that this node stops')
+    }
+    await Promise.all(this.#listRecipients().map(send))
   }
 
   /** Sends a test alert to every recipient, and a heartbeat, from this node. */

@@ -128,3 +128,12 @@ export function renderTest(shop: ShopProfile, node: string, afterMs: number): Al
     ...describeFooter(shop),
   ])
 }
+
+/** Returns the e-mail with which a running node says that another has taken over the shop. */
+export function renderRetirement(shop: ShopProfile, node: string, reason: string): AlertMail {
+  return render(shop, `${node} has stopped for good, because another host has the shop`, [
+    [`${node} was running ${shop.name}, and has stopped for good.`, `The reason: ${reason}`],
+    ['If nobody meant to do that, act now: shoppers who reach the stopped hosts can’t order.'],
+    [`Check that the shop responds, and has the newest orders: ${shop.url}`],
+  ])
+}

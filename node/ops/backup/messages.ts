@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
+import { generationIdSchema } from '../../core/log/generations.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { clusterIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 
@@ -73,13 +74,17 @@ const bucketReportSchema = z.object({
   canWrite: z.boolean(),
   error: text().max(300).nullable(),
   failingMs: index,
-  abandoned: z.array(clusterIdSchema).max(abandonedMax),
+  /** The names of clusters and of histories. */
+  abandoned: z.array(clusterIdSchema.or(generationIdSchema)).max(abandonedMax),
 })
 /** What a member knows about its bucket. */
 export type BucketReport = z.infer<typeof bucketReportSchema>
 
 /** The report of a member with `--backup-to`. */
 export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })
+
+/** Since when some member has always been running. Of two histories, the older one keeps the shop. */
+export const historyHeartbeat = fields(heartbeatSchema, { runningSinceMs: index.optional() })
 
 const damageSchema = z.object({
   reason: text().max(300),

@@ -5,21 +5,25 @@ import { catalogModule } from '../../shop/catalog/module.ts'
 import { eventsModule } from '../../shop/events/module.ts'
 import { imagesModule } from '../../shop/images/module.ts'
 import { ordersModule } from '../../shop/orders/module.ts'
+import { paymentsModule } from '../../shop/payments/module.ts'
 import { BackupService } from './backups.ts'
 import { DirectoryMonitor } from './bucket/directory.ts'
-import { guardBucket, watchBucket } from './bucket/fencing.ts'
+import { guardBucket } from './bucket/fencing.ts'
 import { BucketPeers } from './bucket/peers.ts'
 import type { BucketSettings } from './bucket/port.ts'
 import { BucketProgress } from './bucket/progress.ts'
 import { TaskStates } from './bucket/tasks.ts'
 import { BucketWriter } from './bucket/writer.ts'
 import { BackupDamage } from './damage.ts'
+import { createRivalRows, recordFork } from './history/commands.ts'
+import { HistoryGuard, type CatchUpNote } from './history/guard.ts'
 import {
   backupCartsRpc,
   backupOpenRpc,
   bucketHeartbeat,
   damageHeartbeat,
   directoryHeartbeat,
+  historyHeartbeat,
 } from './messages.ts'
 
 /** Where this node backs up to, if anywhere. */
@@ -30,8 +34,26 @@ export type BackupPorts = {
 /** Online backups of the whole shop: on demand, and continuously. */
 export const backupModule = defineModule({
   name: 'backup',
-  needs: [catalogModule, imagesModule, cartsModule, accountsModule, ordersModule, eventsModule],
-  fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat],
+  needs: [
+    catalogModule,
+    imagesModule,
+    cartsModule,
+    accountsModule,
+    ordersModule,
+    paymentsModule,
+    eventsModule,
+  ],
+  meta: { rivals: { scope: 'voters', backup: false } },
+  rows: ({ meta }) => createRivalRows(meta),
+  local: { tables: [], meta: ['catch_up_due'] },
+  localRows: ({ meta }): { readonly catchUpNote: CatchUpNote } => ({
+    catchUpNote: {
+      get: () => meta.get('catch_up_due', false),
+      set: (isDue) => meta.set('catch_up_due', isDue),
+    },
+  }),
+  commands: [recordFork],
+  fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat, historyHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   digest: null,
   snapshotStats: {
@@ -68,28 +90,19 @@ export const backupModule = defineModule({
       )
       gauge('backup_failing', '1 if no voter can use the bucket.', Number(error !== null))
     })
-    if (continuous !== null) watchBucket(core, continuous.bucket)
-    const guarded = continuous && { ...continuous, bucket: guardBucket(core, continuous.bucket) }
-    const bucketWriter =
-      guarded === null
-        ? {}
-        : new BucketWriter({
-            ...core,
-            ...services,
-            ...guarded,
-            backups,
-            backupDamage,
-            progress,
-            peers,
-            tasks,
-          })
+    const createWriter = (settings: BucketSettings) => {
+      const context = { ...core, ...services, ...settings, backups, backupDamage, progress, peers, tasks }
+      const historyGuard = new HistoryGuard(context)
+      const bucket = guardBucket(core, settings.bucket, () => historyGuard.publish())
+      return { historyGuard, bucketWriter: new BucketWriter({ ...context, bucket, historyGuard }) }
+    }
     return {
       backups,
       backupDamage,
       backupDirectory: new DirectoryMonitor(core, continuous, peers),
       bucketProgress: progress,
       bucketPeers: peers,
-      bucketWriter,
+      ...(continuous === null ? {} : createWriter(continuous)),
     }
   },
 })

@@ -2,8 +2,10 @@
 
 import { statSync } from 'node:fs'
 import { listBucket } from '../../ops/backup/bucket/keys.ts'
+import { selectNamed } from '../../ops/backup/bucket/reader.ts'
 import { hashBucketUrl } from '../../ops/backup/bucket/status.ts'
 import { verifyBackup } from '../../ops/backup/file.ts'
+import { listHistories } from '../../ops/backup/history/histories.ts'
 import type { S3Flags } from '../flags/backup-flags.ts'
 import { RestoreWorkspace } from '../recovery/restore-workspace.ts'
 import { openBackupFile, openSource } from './backup-source.ts'
@@ -34,8 +36,7 @@ export async function readBackupDate(
   }
   const { timelines } = await listBucket(opened.current)
   let atMs = 0
-  for (const { cluster, full, log } of timelines) {
-    if (!cluster.startsWith(flags.cluster ?? '')) continue
+  for (const { full, log } of selectNamed(await listHistories(opened.current, timelines), flags.cluster)) {
     for (const backup of full) atMs = Math.max(atMs, backup.atMs, backup.changedAtMs)
     for (const segment of log) atMs = Math.max(atMs, segment.atMs)
   }

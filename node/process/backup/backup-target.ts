@@ -74,6 +74,15 @@ export function openBucket(flags: BackupSource): Bucket {
   return source.current
 }
 
+/** Returns the bucket of `--backup-to`, or null if there is none, or it can't be opened. */
+export function tryOpenBucket({ backupTo = null, ...flags }: S3Flags & Partial<BackupSource>): Bucket | null {
+  try {
+    return openBucket({ ...flags, backupTo })
+  } catch {
+    return null
+  }
+}
+
 /**
  * Checks that objects in `--backup-to` can be listed, written and read. Returns whether it holds a shop, and
  * whether the key may delete.

@@ -1,9 +1,10 @@
-/** `souk backup discard`: deletes the backups of another cluster from the bucket. */
+/** `souk backup discard`: deletes the backups of another cluster or history from the bucket. */
 
-import { listObjects, listBucket, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
+import { filterObjects, listObjects, listBucket, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
 import { concurrentRequestsMax, isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
-import { BucketReader } from '../../ops/backup/bucket/reader.ts'
+import { BucketReader, selectNamed } from '../../ops/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../../ops/backup/bucket/retention.ts'
+import { formatName, listHistories, type History } from '../../ops/backup/history/histories.ts'
 import { replayTimeline, type ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
 import { listLostOrders, listUnreplayed } from '../../ops/backup/restore/bucket-restore.ts'
 import type { RestoringStores } from '../../ops/backup/restore/restore.ts'
@@ -17,7 +18,7 @@ import { openBucket, type BackupSource } from './backup-target.ts'
 /** Describes the orders that `timeline` has and `live` lacks, one statement per line. */
 async function describeLoss(
   bucket: Bucket,
-  [timeline, live]: readonly [StoredTimeline, StoredTimeline],
+  [timeline, live]: readonly [History, History],
   { identity }: Pick<ReplayPorts, 'identity'>,
 ): Promise<string[]> {
   using workspace = new RestoreWorkspace(null)
@@ -39,15 +40,15 @@ async function describeLoss(
     given = await replay(timeline, workspace.headDirectory)
   } catch (error) {
     if (!isSoukError(error) || error.code === 'storage-failed') throw error
-    return [`cluster ${timeline.cluster} may have orders that can't be listed: ${error.message}`]
+    return [`${formatName(timeline)} may have orders that can't be listed: ${error.message}`]
   }
   const orders = [
     ...listLostOrders(given, kept),
     ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
   ]
   return [
-    `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} ` +
-      `that cluster ${live.cluster} lacks, ` +
+    `${formatName(timeline)} has ${formatCount(orders.length, 'order')} ` +
+      `that ${formatName(live)} lacks, ` +
       'and may have other changes, such as payments and shipments',
     ...orders.map((line) => `  ${line}`),
     ...notes,
@@ -67,25 +68,25 @@ export async function discardTimeline(
 ): Promise<string[]> {
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
   const bucket = openBucket(flags)
-  const { timelines } = await listBucket(bucket)
-  const timeline = timelines.find((one) => one.cluster.startsWith(cluster))
+  const timelines = await listHistories(bucket, (await listBucket(bucket)).timelines)
+  const timeline = timelines.find((one) => one.name.startsWith(cluster))
   if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
-  const live = timelines
-    .filter(
-      (one) => one !== timeline && one.origin === timeline.origin && listCompleteBackups(one).length > 0,
-    )
+  const others = timelines.filter((one) => one !== timeline)
+  const live = selectNamed(others, null)
+    .filter((one) => one.origin === timeline.origin && listCompleteBackups(one).length > 0)
     .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
     .at(-1)
   if (live === undefined)
-    throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
-  const mayBeLive =
-    flags.health === null
-      ? findSpan(timeline).endMs > findSpan(live).endMs
-      : !flags.health.includes(timeline.cluster)
+    throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)
+  const seemsLive =
+    timeline.cluster === live.cluster
+      ? selectNamed(timelines, null).includes(timeline)
+      : findSpan(timeline).endMs > findSpan(live).endMs
+  const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(timeline.name)
   if (mayBeLive)
     throw new SoukError(
       'conflict',
-      `cluster ${timeline.cluster} may be the live shop; run this on a host whose \`souk status\` names it`,
+      `${formatName(timeline)} may be the live shop; run this on a host whose \`souk status\` names it`,
     )
   const facts = await describeLoss(bucket, [timeline, live], ports)
   if (!flags.yes)
@@ -93,8 +94,11 @@ export async function discardTimeline(
       'needs-confirmation',
       `${facts.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
     )
-  // Manifests go first, so that an interruption leaves no backup that lacks a part.
-  for (const objects of [timeline.full, listObjects({ ...timeline, full: [] })])
+  const shared = new Set(others.flatMap(listObjects))
+  const own = filterObjects(timeline, (object) => !shared.has(object))
+  // Manifests go first, so that an interruption leaves no backup that lacks a part. Records go last, because
+  // they tell the histories apart.
+  for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
     await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key)).catch(
       (error: unknown) => {
         if (!isRefused(error)) throw error

@@ -104,7 +104,7 @@ export const restoreFlags = {
   to: { value: 'TIME', help: `go back to ${timeHelp}`, schema: instant, optional: true, typed: true },
   cluster: {
     value: 'ID',
-    help: 'the cluster to restore, if several have written to the bucket',
+    help: 'the cluster or history to restore, if several have written to the bucket',
     schema: z.string().regex(/^[0-9a-f]{8,32}$/, 'at least 8 digits of a cluster id'),
     optional: true,
     typed: true,
@@ -112,6 +112,19 @@ export const restoreFlags = {
   'allow-incomplete': { help: 'restore what is intact if an object is missing or damaged', typed: true },
   copy: { help: 'make it a copy, which sends nothing and writes no backups', typed: true },
   'take-over': { help: 'make it the live shop, which stops the cluster that it replaces', typed: true },
+  force: { help: 'replace a shop that is still running: stop it, and wait for its last orders', typed: true },
+} as const satisfies FlagTable
+
+/** The settings with which a takeover looks for the old shop, and stops it. */
+export const takeoverFlags = {
+  'backup-to': { ...backupFlags['backup-to'], help: 'the shop’s backups (default: this host’s setting)' },
+  'secret-file': { value: 'FILE', help: 'the shop’s cluster secret, which stops old hosts', optional: true },
+  'public-url': {
+    value: 'URL',
+    help: 'the shop’s URL, to check that it is down',
+    schema: z.url(),
+    optional: true,
+  },
 } as const satisfies FlagTable
 
 /**

@@ -7,6 +7,7 @@ import { Applier } from '../../core/state/applier.ts'
 import type { RecoveryStores as CoreRecoveryStores } from '../../core/state/recovery.ts'
 import type { ShopStores } from '../../modules.ts'
 import { forkTimeline, skipOrderNumbers } from '../../ops/backup/fork.ts'
+import { checkStopped, fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
 import type {
   BackupComparison,
   ImageTarget,
@@ -201,6 +202,8 @@ type RecoveryPorts = {
   /** Null if the shop has no `--backup-to`. */
   readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
   readonly images: ImageTarget
+  /** Looks for the other members, and stops them. Without it, they are known to be lost. */
+  readonly takeover?: TakeoverPorts
 }
 
 /** Compares the survivor with the backup. One that can't be read counts as having more. */
@@ -220,6 +223,7 @@ async function compare(
       origin: shop.timelines.origin()!,
       cluster,
       appliedIndex: shop.applied().index,
+      generations: shop.generations(),
       committedIndex: hasOrders ? committedIndex : null,
       replaces: shop.timelines.current()?.replaces,
     })
@@ -232,6 +236,33 @@ async function compare(
     const fact = `THE BACKUP CAN'T BE READ, and may have more than this node: ${error.message}`
     return { ...none, lacks: [fact], facts: [fact] }
   }
+}
+
+/**
+ * Compares the survivor with the backup, once the other members no longer write to it.
+ * @throws `conflict` if they still run, unless the recovery is forced.
+ */
+async function compareAfterFencing(
+  stores: RecoveryStores,
+  survivor: Survivor,
+  { confirm, to }: { readonly confirm: string | null; readonly to: ClusterId },
+  ports: RecoveryPorts,
+): ReturnType<typeof compare> {
+  const backup = await compare(stores, survivor, ports)
+  if (ports.takeover === undefined) return backup
+  // This node's own address counts too: its directory may be a copy from a host that runs.
+  const shop = { origin: stores.shop.timelines.origin()!, members: stores.shop.members.all() }
+  const isConfirmed = [backup.lacks.length > 0, true].some(
+    (lacks) => confirm === confirmationFor(survivor, lacks),
+  )
+  if (!isConfirmed) {
+    const isRunning = await checkStopped(shop, ports.takeover)
+    const warnings = isRunning ? ['THE SHOP IS STILL RUNNING, and --force stops its hosts for good'] : []
+    return { ...backup, facts: [...backup.facts, ...warnings] }
+  }
+  const replaces = mergeIndexes(backup.clusters, { [survivor.clusterId]: 0 })
+  const wasRunning = await fenceShop(shop, { id: to, replaces }, ports.takeover)
+  return wasRunning ? await compare(stores, survivor, ports) : backup
 }
 
 /**
@@ -308,14 +339,13 @@ function createMarker(
   stores: RecoveryStores,
   { clusterId: from, member, hasOrders, committedIndex: ownIndex }: Survivor,
   { isCopy, backup }: { readonly isCopy: boolean; readonly backup: BackupComparison | null },
-  { random }: RecoveryPorts,
+  to: ClusterId,
 ): RecoveryMarker {
   // The bucket may have replaced entries that this node took for committed.
   const committedIndex = Math.min(
     Math.max(ownIndex, backup?.reachIndex ?? 0),
     inspectSurvivor(stores).lastIndex,
   )
-  const to = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
   const replaces = mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 })
   return { from, to, member, hasOrders, committedIndex, isCopy, replaces }
 }
@@ -337,7 +367,8 @@ function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): st
 
 /**
  * Runs `souk recover` and returns its report.
- * @throws `needs-confirmation` unless `confirm` matches; nothing is changed in that case.
+ * @throws `needs-confirmation` unless `confirm` matches, or `conflict` while the shop still runs. Nothing is
+ * changed in both cases.
  */
 export async function runRecovery(
   stores: RecoveryStores,
@@ -347,8 +378,10 @@ export async function runRecovery(
   const survivor = inspectSurvivor(stores)
   const unfinished = readMarker(stores)
   const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.current()?.isCopy === true)
+  const to = ports.random.bytes(16).toHex() as ClusterId
   // A copy shows what is on this disk, and an unfinished recovery has made its choice.
-  const backup = unfinished !== null || isCopy ? null : await compare(stores, survivor, ports)
+  const backup =
+    unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
   const facts = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.facts ?? [])]
     .map((line) => `  ${line}\n`)
     .join('')
@@ -374,8 +407,7 @@ export async function runRecovery(
         `${shortfall}. Put that object back, or repeat with --confirm ${confirmationFor(survivor, true)}`,
       )
     const marker =
-      unfinished ??
-      createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, ports)
+      unfinished ?? createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, to)
     recover(stores, marker, ports)
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (

@@ -6,24 +6,31 @@ import { clockToleranceMs } from '../../core/log/calendar.ts'
 import { listBucket, type Listing } from '../../ops/backup/bucket/keys.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
 import { verifyBackup, type Summary } from '../../ops/backup/file.ts'
+import { fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
 import { restoreFromBucket, type RestoreChoice } from '../../ops/backup/restore/bucket-restore.ts'
 import { restore, type RestorePorts, type RestoringStores } from '../../ops/backup/restore/restore.ts'
 import { minuteMs } from '../../util/durations.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { formatCount } from '../../util/format-count.ts'
+import type { ClusterId } from '../../util/ids.ts'
 import type { BackupKey } from '../backup/backup-key.ts'
 import { openBackupFile, openSource } from '../backup/backup-source.ts'
+import { tryOpenBucket } from '../backup/backup-target.ts'
 import { readBesideFile } from '../backup/beside-file.ts'
 import { findNewestBackup } from '../backup/old-files.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from '../flags/backup-flags.ts'
 import { UsageError, type FlagValues } from '../flags/command-line.ts'
 import { getImageDirectory, createImageWriter } from '../storage/image-directory.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
+import { createTakeoverPorts, type TakeoverFlags } from './takeover-ports.ts'
 
 /** How often a restore starts over because a running shop has changed the bucket under it. */
 const attemptsMax = 3
 
-type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'>
+type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'> & {
+  /** Set while the shop that this restore replaces may still run. */
+  readonly takeover?: TakeoverPorts | undefined
+}
 type Destination = { readonly data: string | null; readonly yes: boolean }
 
 function formatTime(ms: number): string {
@@ -82,7 +89,9 @@ export async function restoreFile(
   const { notes, ...later } = await readBesideFile(path, key)
   const storeImage = createImageWriter(getImageDirectory(workspace.directory))
   const stores = restore(backup, workspace.directory, { ...ports, ...later, storeImage })
+  const fence = prepareFencing(stores, backup.summary, ports)
   const nextSteps = closeRestored(stores, later.erased.length)
+  await fence()
   workspace.commit()
   return [...facts, ...notes, ...nextSteps]
 }
@@ -92,6 +101,13 @@ function findFile(path: string): string {
   const found = statSync(path).isDirectory() ? findNewestBackup(path) : path
   if (found === null) throw new SoukError('not-found', `${path} holds no backup`)
   return found
+}
+
+/** Returns the step that stops the old shop. It runs last, so that a restore that fails stops nothing. */
+function prepareFencing({ shop }: RestoringStores, { members }: Summary, { takeover }: ProcessPorts) {
+  const replaced = { origin: shop.timelines.origin()!, members }
+  const successor = shop.timelines.current()!
+  return async () => takeover !== undefined && (await fenceShop(replaced, successor, takeover))
 }
 
 /** Closes the databases of a restore, and returns what the operator must know and do next. */
@@ -123,12 +139,13 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
   ]
 }
 
+/** Returns null if it has stopped a running shop, and must read the bucket again. */
 async function restoreListed(
   bucket: Bucket,
   listing: Listing,
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
-): Promise<string[]> {
+): Promise<string[] | null> {
   const { data, yes, toMs } = choice
   using workspace = new RestoreWorkspace(data)
   const { directory, headDirectory, createFile } = workspace
@@ -140,6 +157,7 @@ async function restoreListed(
     choice,
     { ...ports, directory, headDirectory, createFile, storeImage },
   )
+  const fence = prepareFencing(stores, summary, ports)
   const nextSteps = closeRestored(stores, erasedCount)
   const loss =
     `this restore loses ${formatCount(lostOrders.length, 'order')}, and later payments, ` +
@@ -155,6 +173,7 @@ async function restoreListed(
       'needs-confirmation',
       `${facts.join('\n')}\nNothing was changed. To go back to that time, repeat with --yes`,
     )
+  if (await fence()) return null
   workspace.commit()
   return [...facts, ...nextSteps]
 }
@@ -167,27 +186,38 @@ async function restoreBucket(
   let listing = await listBucket(bucket)
   for (let attempt = 1; ; attempt += 1)
     try {
-      return await restoreListed(bucket, listing, choice, ports)
+      const facts = await restoreListed(bucket, listing, choice, ports)
+      if (facts !== null) return facts
+      break
     } catch (error) {
       if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
       const before = listing
       listing = await listBucket(bucket)
       if (isDeepStrictEqual(listing, before)) throw error
     }
+  return await restoreBucket(bucket, choice, { ...ports, takeover: undefined })
 }
 
 /**
  * Runs `souk restore` for a file, a directory, a bucket or a recovery file, and returns the report's lines.
- * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or
- * damaged object.
+ * @throws `needs-confirmation` for `--to` without `--yes`, `conflict` for a takeover while the shop runs, or
+ * another SoukError that names a missing or damaged object.
  */
 export async function restoreFrom(
   source: string,
-  flags: FlagValues<typeof restoreFlags> & S3Flags & Destination,
+  flags: Omit<FlagValues<typeof restoreFlags>, 'force'> & S3Flags & Destination & TakeoverFlags,
   processPorts: ProcessPorts,
 ): Promise<string[]> {
-  const ports = { ...processPorts, isCopy: flags.data === null || chooseCopy(flags) }
+  const isCopy = flags.data === null || chooseCopy(flags)
   const opened = openSource(source, flags)
+  const bucket = opened.kind === 'bucket' ? opened.current : isCopy ? null : tryOpenBucket(flags)
+  const takeover = isCopy ? undefined : createTakeoverPorts(flags, bucket, source)
+  const ports = {
+    ...processPorts,
+    isCopy,
+    takeover,
+    cluster: processPorts.random.bytes(16).toHex() as ClusterId,
+  }
   if (opened.kind === 'path') {
     if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
       throw new UsageError(

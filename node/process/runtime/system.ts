@@ -236,3 +236,9 @@ export function systemLogger(options: { level: LogLevel; base: object; to?: Dest
     },
   }
 }
+
+/** Replaces this process with a new run of its command. It uses `execve`, so no supervisor is needed. */
+export function restartProcess(): never {
+  const { execPath, execArgv, argv, env } = process
+  return process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], env) ?? process.exit(1)
+}

@@ -21,6 +21,7 @@ import type { Clock, Logger } from '../../util/clock.ts'
 import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError } from '../../util/errors.ts'
 import { seePage } from '../../util/pages.ts'
 import { every, pause } from '../../util/timing.ts'
+import { restartProcess } from '../runtime/system.ts'
 import { CheckSchedule } from './check-schedule.ts'
 
 const verifyIntervalMs = 1_000
@@ -203,17 +204,13 @@ export class StorageGuard {
     return false
   }
 
-  /** Restarts the process to rebuild a corrupt `shop.db`. It uses `execve`, so no supervisor is needed. */
+  /** Restarts the process to rebuild a corrupt `shop.db`. */
   #restart(failure: CorruptShopError): never {
     const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildCooldownMs
     if (isAgain || this.#isStopping || process.execve === undefined)
       this.#exit(failure, 'shop.db is damaged; the next start rebuilds it')
     this.#logger.error({ reason: failure.message }, 'shop.db is damaged; this node restarts to rebuild it')
-    return process.execve(
-      process.execPath,
-      [process.execPath, ...process.execArgv, ...process.argv.slice(1)],
-      process.env,
-    )
+    return restartProcess()
   }
 
   /**

@@ -39,6 +39,8 @@ export type Mail = {
   readonly html: string
   readonly attachments: readonly Attachment[]
   readonly documents?: readonly MailDocument[]
+  /** Set on the one e-mail that a replaced cluster may send: it tells the owners that it has stopped. */
+  readonly isLastNotice?: boolean
 }
 
 /**

@@ -31,6 +31,7 @@ const flags = {
   to: null,
   cluster: null,
   allowIncomplete: false,
+  force: false,
   takeOver: false,
   copy: false,
   recoveryFile: null as string | null,

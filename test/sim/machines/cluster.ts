@@ -52,6 +52,8 @@ export type ClusterOptions = {
   drift?: number
   /** Makes fsync instantaneous, for tests that depend on exact timing. */
   flushesAtOnce?: boolean
+  /** The time of another cluster, beside which this one runs on a network of its own. */
+  scheduler?: Scheduler
   trace: boolean
   endsAtViolation?: boolean
 }
@@ -59,7 +61,7 @@ export type ClusterOptions = {
 /** A cluster of simulated hosts in one process, on a simulated network and in virtual time. */
 export class Cluster {
   readonly options: ClusterOptions
-  readonly scheduler = new Scheduler()
+  readonly scheduler: Scheduler
   readonly random: SeededRandom
   readonly network: SimNetwork
   readonly hosts: Host[] = []
@@ -80,6 +82,7 @@ export class Cluster {
 
   constructor(options: ClusterOptions) {
     this.options = options
+    this.scheduler = options.scheduler ?? new Scheduler()
     this.random = seededRandom(options.seed)
     this.network = new SimNetwork(this.scheduler, this.random.fork('network'))
     for (let number = 1; number <= options.nodes; number += 1) this.hosts.push(this.#host(number))

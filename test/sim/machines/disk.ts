@@ -233,7 +233,7 @@ export class FaultyDisk {
 
   #wrapMethod(store: StoreName, real: object, name: string, method: Method): Method {
     if (name === 'receive')
-      return (kind) => this.#sink(kind as 'full' | 'catalog', method(kind) as SnapshotSink)
+      return (...values) => this.#sink(values[0] as 'full' | 'catalog', method(...values) as SnapshotSink)
     if (real instanceof VersionTable && name === 'after')
       return (after, sizeBytesMax) =>
         this.#isRetained(real, (after as CatalogVersion) + 1) ? method(after, sizeBytesMax) : null

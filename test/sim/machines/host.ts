@@ -8,7 +8,7 @@ import { application } from '../../../node/modules.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { SmtpClient } from '../../../node/shop/mail/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'
-import { StaleDataError } from '../../../node/util/errors.ts'
+import { BehindBackupError, StaleDataError } from '../../../node/util/errors.ts'
 import {
   createIncarnationId,
   type IncarnationId,
@@ -400,6 +400,11 @@ export class Host {
 
   #fatal(clock: SimClock, error: unknown): void {
     if (error instanceof StaleDataError) this.kill()
+    else if (error instanceof BehindBackupError)
+      clock.timer(1, () => {
+        this.kill()
+        this.start()
+      })
     else this.#failed(clock, error)
   }
 

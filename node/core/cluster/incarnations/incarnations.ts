@@ -1,6 +1,8 @@
 import { SoukError } from '../../../util/errors.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
 import { seePage } from '../../../util/pages.ts'
+import { overloaded } from '../../../util/timing.ts'
+import { findForkIndex } from '../../log/generations.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { MessageOf } from '../../network/messages.ts'
@@ -13,9 +15,17 @@ import { isRolledBack } from './rollback-detection.ts'
 const remedy = `empty it and let it join the cluster again as a new member. ${seePage('troubles/lost-disk')}`
 
 const diskFullRetryDelayMs = 10_000
+/** A peer that has missed more elections than this is judged by the other side alone. */
+const helloGenerationsMax = 8
+/** Longer than the interval of heartbeats, and shorter than a reboot. */
+const originalSilenceMs = 2_500
 
 /** The current incarnation of a connected peer, and the one known before it. */
-type PeerIncarnations = { readonly incarnation: IncarnationId; readonly before: KnownIncarnation | null }
+type PeerIncarnations = {
+  readonly incarnation: IncarnationId
+  readonly before: KnownIncarnation | null
+  heardAtMs: number
+}
 
 type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
   /** Called when this node's data directory turns out to be stale and must not be used again. */
@@ -76,6 +86,20 @@ export class IncarnationTracker {
     return known === null ? null : { id: known.id, age: known.age }
   }
 
+  /** Returns what the handshake says of this node's history. */
+  history(): Hello['history'] {
+    const { shop } = this.#options.stores
+    return { index: shop.applied().index, generations: shop.generations().slice(-helloGenerationsMax) }
+  }
+
+  /** Returns whether a peer has applied other entries than this node, which Raft could never repair. */
+  #hasForked({ history }: Hello): boolean {
+    if (history === undefined) return false
+    const { shop } = this.#options.stores
+    const forkIndex = findForkIndex(shop.generations(), history.generations)
+    return forkIndex < Math.min(shop.applied().index, history.index)
+  }
+
   #knownIncarnation(peer: MemberId): KnownIncarnation | null {
     const known = this.#known.get(peer)
     return known === undefined ? this.#options.stores.log.peerIncarnation(peer) : known
@@ -83,14 +107,20 @@ export class IncarnationTracker {
 
   /**
    * Checks a handshake for a rollback of the peer or of this node.
-   * @throws `forbidden` if either data directory is stale.
+   * @throws `forbidden` if either data directory is stale, or if they hold two histories.
    */
   admit({ id, hello }: PeerInfo): void {
+    if (this.#hasForked(hello))
+      throw new SoukError(
+        'forbidden',
+        `${hello.node} and ${this.#options.nodeConfig.node} hold two histories of this cluster, because a ` +
+          `host has run from an old copy of its disk. ${seePage('troubles/two-histories')}`,
+      )
     const known = this.#knownIncarnation(id)
     if (known !== null && isRolledBack(known, hello))
       throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`)
     const { log, shop } = this.#options.stores
-    if (hello.knows === null || log.hasIncarnation(hello.knows)) return
+    if (hello.knows === null || log.hasIncarnation(hello.knows)) return this.#checkNoClone(id, hello)
     const reason =
       `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ` + remedy
     // Believe that this node's data directory is stale only if a member says so: a non-member could forge the
@@ -100,6 +130,14 @@ export class IncarnationTracker {
       this.#options.onRollback(reason)
     }
     throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
+  }
+
+  /** A fresh clone looks like a restart, except that the original is still there. That one keeps its place. */
+  #checkNoClone(id: MemberId, { incarnation, node }: Hello): void {
+    const running = this.#connected.get(id)
+    if (running === undefined || running.incarnation === incarnation) return
+    if (this.#options.clock.monotonicMs() - running.heardAtMs < originalSilenceMs)
+      throw overloaded(`another process is running as ${node}; is this host a clone?`)
   }
 
   /**
@@ -113,6 +151,7 @@ export class IncarnationTracker {
     this.#connected.set(id, {
       incarnation: hello.incarnation,
       before: known?.id === hello.incarnation ? null : known,
+      heardAtMs: -Infinity,
     })
   }
 
@@ -124,6 +163,7 @@ export class IncarnationTracker {
   onHeartbeat(peer: MemberId, { starts, incarnation, age, isStale }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
     const current = this.#connected.get(peer)
+    if (current?.incarnation === incarnation) current.heardAtMs = this.#options.clock.monotonicMs()
     // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this
     // node.
     if (known !== null && known.id !== incarnation && current?.incarnation !== incarnation) return

@@ -5,13 +5,17 @@ import { seePage } from '../../../util/pages.ts'
 import { every, withTimeout } from '../../../util/timing.ts'
 import type { FencingRecord } from '../../network/handshake.ts'
 import type { Dependencies } from '../dependencies.ts'
+import type { Timeline } from './timeline.ts'
 
 /** How long a check that found no fencing record permits output. */
 const checkLifetimeMs = 10_000
 /** How long output waits for a check. */
 export const checkTimeoutMs = 5_000
-/** How often the primary checks although it has nothing to send. Storage providers charge per request. */
-const pollIntervalMs = 30_000
+/**
+ * How often the primary checks although it has nothing to send. Storage providers charge per request, but a
+ * takeover waits this long for a sign of life.
+ */
+export const pollIntervalMs = 10_000
 
 /** The part of the keyring that signs fencing records. */
 export type FencingSigner = {
@@ -28,6 +32,15 @@ function toSignedText({ cluster, replaces }: Omit<FencingRecord, 'signatures'>):
   return JSON.stringify([cluster, replaces])
 }
 
+/** Returns the record by which a timeline's cluster stops those that it has replaced. */
+export function signFencingRecord(
+  { id, replaces = {} }: Pick<Timeline, 'id' | 'replaces'>,
+  signer: FencingSigner,
+): FencingRecord {
+  const record = { cluster: id, replaces: Object.keys(replaces) as ClusterId[] }
+  return { ...record, signatures: [...signer.sign('fencing', toSignedText(record))] }
+}
+
 /**
  * Decides whether this cluster may act on the outside world. A copy never may. Any other cluster may until it
  * sees a fencing record that names it and is signed with its secret.
@@ -37,8 +50,10 @@ export class TimelineFence {
   #check: Promise<void> | null = null
   #checkedUntilMs = -Infinity
   #isReplaced = false
+  #isChecked = false
+  #startedAtMs = Infinity
   /** Emitted once, with the proof for the other members. The node must stop for good. */
-  readonly replaced = new Emitter<[reason: string, record: FencingRecord]>()
+  readonly replaced = new Emitter<[reason: string, record: FencingRecord | null]>()
   /** Reads the storage that this cluster shares with its successors, and passes each record to `observe`. */
   checkStorage: (() => Promise<void>) | null = null
 
@@ -48,10 +63,28 @@ export class TimelineFence {
 
   start(): void {
     const { clock, primaryTracker, selfId } = this.#options
+    this.#startedAtMs = clock.monotonicMs()
     void this.permit()
     every(clock, pollIntervalMs, () => {
-      if ((primaryTracker.primary()?.id ?? selfId) === selfId) void this.permit()
+      if ((primaryTracker.primary()?.id ?? selfId) !== selfId) return
+      this.#checkedUntilMs = -Infinity
+      void this.permit()
     })
+  }
+
+  /** Whether this process has had reason to take its cluster for the live one. */
+  get wasLive(): boolean {
+    const runMs = this.#options.clock.monotonicMs() - this.#startedAtMs
+    return this.#isChecked || runMs > 6 * pollIntervalMs
+  }
+
+  /**
+   * Returns whether this node may run from an old snapshot, because it has started within `waitMs`, and its
+   * storage has not responded since. A job should wait: any change now would fork the history.
+   */
+  mayBeOutdated(waitMs: number): boolean {
+    if (this.checkStorage === null || this.#isChecked || this.isCopy()) return false
+    return this.#options.clock.monotonicMs() - this.#startedAtMs < waitMs
   }
 
   /** Returns whether this cluster was restored or recovered as a copy. */
@@ -62,10 +95,8 @@ export class TimelineFence {
   /** Returns the record that stops the clusters which this one has replaced, or null if there are none. */
   createRecord(): FencingRecord | null {
     const { stores, signer } = this.#options
-    const timeline = stores.shop.timelines.current()
-    if (timeline === null || this.isCopy()) return null
-    const record = { cluster: timeline.id, replaces: Object.keys(timeline.replaces ?? {}) as ClusterId[] }
-    return { ...record, signatures: [...signer.sign('fencing', toSignedText(record))] }
+    const timeline = stores.shop.timelines.ofCluster()
+    return timeline === null || this.isCopy() ? null : signFencingRecord(timeline, signer)
   }
 
   /** Returns whether a holder of this cluster's secret has signed a record. */
@@ -76,15 +107,20 @@ export class TimelineFence {
   /** Emits `replaced` if the record is authentic and names this cluster. It may come from anywhere. */
   observe(record: FencingRecord): void {
     const own = this.#options.stores.log.identity().clusterId
-    if (this.#isReplaced || own === null || !record.replaces.includes(own) || !this.isAuthentic(record))
-      return
-    this.#isReplaced = true
-    this.replaced.emit(
+    if (own === null || !record.replaces.includes(own) || !this.isAuthentic(record)) return
+    this.retire(
       `cluster ${own} was replaced: cluster ${record.cluster} has taken over, by a restore or a recovery. ` +
         'Keep this directory until you have compared it with that cluster. ' +
         seePage('troubles/replaced-cluster'),
       record,
     )
+  }
+
+  /** Stops this node for good, because another cluster or another history of this one is the live one. */
+  retire(reason: string, record: FencingRecord | null = null): void {
+    if (this.#isReplaced) return
+    this.#isReplaced = true
+    this.replaced.emit(reason, record)
   }
 
   /**
@@ -94,6 +130,7 @@ export class TimelineFence {
    */
   async permit(): Promise<OutputRefusal | null> {
     if (this.isCopy()) return 'copy'
+    if (this.#isReplaced) return 'replaced'
     if (this.checkStorage !== null && this.#options.clock.monotonicMs() >= this.#checkedUntilMs)
       await (this.#check ??= this.#runCheck(this.checkStorage).finally(() => (this.#check = null)))
     return this.#isReplaced ? 'replaced' : null
@@ -106,6 +143,7 @@ export class TimelineFence {
       const createError = () => new SoukError('too-slow', 'the storage did not respond in time')
       await withTimeout(clock, checkStorage(), checkTimeoutMs, createError)
       this.#checkedUntilMs = startMs + checkLifetimeMs
+      this.#isChecked ||= !this.#isReplaced
     } catch (error) {
       // A failure counts for as long as it took. So a host whose network comes up checks before its first
       // message, and storage that hangs halves the output at worst.

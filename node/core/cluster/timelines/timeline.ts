@@ -12,6 +12,8 @@ export type Timeline = {
   /** The cluster that the restore or recovery created. */
   readonly id: ClusterId
   readonly parent: ClusterId
+  /** Set if `parent` itself runs on, after finding that it has forked. `id` is then no cluster's. */
+  readonly isInPlace?: boolean
   /** A copy replaces no cluster, and has no effect on the outside world. */
   readonly isCopy?: boolean
   /** Whether it continues a member's own files, and so has everything that the member had. */

@@ -15,10 +15,7 @@ export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameS
 /** A member of the cluster as it was before a restore or recovery, and the address at which it listened. */
 export type FormerMember = z.infer<typeof formerMemberSchema>
 
-/**
- * Stores the timelines in table `meta`. Only a restore or recovery writes them; other members get them by
- * snapshot.
- */
+/** Stores the timelines in table `meta`. Non-voters get them only by snapshot. */
 export class TimelineTable {
   readonly #meta: Meta
 
@@ -34,6 +31,11 @@ export class TimelineTable {
   /** Returns the current timeline, or null for a shop that was never restored or recovered. */
   current<Stored extends Timeline = Timeline>(): Stored | null {
     return this.all<Stored>().at(-1) ?? null
+  }
+
+  /** Returns the timeline with which this cluster began, or null. Non-voters may not know of later ones. */
+  ofCluster<Stored extends Timeline = Timeline>(): Stored | null {
+    return this.all<Stored>().findLast(({ isInPlace }) => isInPlace !== true) ?? null
   }
 
   /**

@@ -2,12 +2,14 @@ import type { Core } from '../../../core/wiring.ts'
 import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
 import type { ImageService } from '../../../shop/images/images.ts'
 import type { ImageInventory } from '../../../shop/images/inventory.ts'
+import type { ImageMaintenance } from '../../../shop/images/maintenance.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { pause } from '../../../util/timing.ts'
 import type { BackupService } from '../backups.ts'
 import type { BackupDamage } from '../damage.ts'
-import { createKey, type TimelineId } from './keys.ts'
+import type { HistoryGuard } from '../history/guard.ts'
+import { createKey, type WriterId } from './keys.ts'
 import type { BucketPeers } from './peers.ts'
 import type { BucketSettings } from './port.ts'
 import type { BucketProgress } from './progress.ts'
@@ -26,11 +28,13 @@ export type BucketContext = Core<AccountRows> &
     readonly backupDamage: BackupDamage
     readonly images: Pick<ImageService, 'file'>
     readonly imageInventory: ImageInventory
+    readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
+    readonly historyGuard: HistoryGuard
   }
 
 /** Returns the timeline of a node that has applied the start of its log. */
-export function getTimelineId({ stores: { shop } }: BucketContext): TimelineId {
-  return { origin: shop.timelines.origin()!, cluster: shop.clusterId()! }
+export function getTimelineId({ stores: { shop } }: BucketContext): WriterId {
+  return { origin: shop.timelines.origin()!, cluster: shop.clusterId()!, writtenBy: shop.generations() }
 }
 
 /** Stores an object under a new key that begins with `stem`, and returns the key. */
@@ -44,7 +48,7 @@ export async function upload(context: BucketContext, stem: string, bytes: Uint8A
 }
 
 async function uploadOnce(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
-  const key = createKey(stem, bytes, context.random)
+  const key = createKey(stem, bytes, context.random, context.signer)
   await context.bucket.put(key, bytes)
   context.metrics.add('backup_uploaded_bytes_total', bytes.byteLength)
   return key

@@ -2,16 +2,20 @@
 
 import { fencingRecordSchema, type FencingRecord } from '../../../core/network/handshake.ts'
 import type { Core } from '../../../core/wiring.ts'
+import type { Random } from '../../../util/clock.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { createKey, formatFencingPrefix } from './keys.ts'
-import { concurrentRequestsMax, type Bucket } from './port.ts'
+import { concurrentRequestsMax, type Bucket, type ListedObject } from './port.ts'
 
 /** Each restore, recovery and change of the secret adds a record, and nothing deletes one. */
 const recordsMax = 1_000
 const recordSizeBytesMax = 8 * 1024
+const recordPattern = /\/fencing\/(?!probe-)[^/]+$/
+/** With a key that can't delete, each election leaves a history record until a lifecycle rule expires it. */
+const listedMax = 20_000
 
 /** A shop's fencing records by key. Null stands for an object that is no valid record. */
 export type StoredRecords = ReadonlyMap<string, FencingRecord | null>
@@ -21,10 +25,11 @@ export async function readFencingRecords(
   bucket: Bucket,
   origin: ClusterId,
   known: StoredRecords = new Map(),
+  objects: AsyncIterable<ListedObject> | Iterable<ListedObject> = bucket.list(formatFencingPrefix(origin)),
 ): Promise<StoredRecords> {
   const keys: string[] = []
-  for await (const { key, sizeBytes } of bucket.list(formatFencingPrefix(origin)))
-    if (sizeBytes <= recordSizeBytesMax && keys.push(key) === recordsMax) break
+  for await (const { key, sizeBytes } of objects)
+    if (recordPattern.test(key) && sizeBytes <= recordSizeBytesMax && keys.push(key) === recordsMax) break
   const records = new Map<string, FencingRecord | null>()
   await mapConcurrently(keys, concurrentRequestsMax, async (key) => {
     if (known.has(key)) return void records.set(key, known.get(key)!)
@@ -40,32 +45,67 @@ export function listRecords(stored: StoredRecords): FencingRecord[] {
   return [...stored.values()].filter((record) => record !== null)
 }
 
-/** Makes the node check the bucket for its successor's fencing record, and keep its own record there. */
-export function watchBucket({ fence, random, stores }: Core, bucket: Bucket): void {
-  let known: StoredRecords = new Map()
-  fence.checkStorage = async () => {
-    const origin = stores.shop.timelines.origin()
-    if (origin === null) return
-    known = await readFencingRecords(bucket, origin, known)
-    const records = listRecords(known)
+/** Stores a fencing record. */
+export async function putFencingRecord(
+  bucket: Bucket,
+  origin: ClusterId,
+  record: FencingRecord,
+  random: Random,
+): Promise<void> {
+  const bytes = Buffer.from(JSON.stringify(record))
+  await bucket.put(createKey(formatFencingPrefix(origin) + record.cluster, bytes, random), bytes)
+}
+
+/** Checks the bucket for the fencing record of a successor, and keeps this cluster's own record there. */
+export class FencingExchange {
+  readonly #core: Core
+  readonly #bucket: Bucket
+  #known: StoredRecords = new Map()
+
+  constructor(core: Core, bucket: Bucket) {
+    this.#core = core
+    this.#bucket = bucket
+  }
+
+  /**
+   * Returns the listing that it has used, which also has history records and probes.
+   * @throws `storage-failed`
+   */
+  async check(): Promise<ListedObject[]> {
+    const { fence, random, stores } = this.#core
+    const origin = stores.shop.timelines.origin()!
+    const objects: ListedObject[] = []
+    for await (const object of this.#bucket.list(formatFencingPrefix(origin)))
+      if (objects.push(object) === listedMax) break
+    this.#known = await readFencingRecords(this.#bucket, origin, this.#known, objects)
+    const records = listRecords(this.#known)
     for (const record of records) fence.observe(record)
     const own = fence.createRecord()
-    if (own === null || records.some((one) => one.cluster === own.cluster && fence.isAuthentic(one))) return
-    const bytes = Buffer.from(JSON.stringify(own))
-    await bucket.put(createKey(formatFencingPrefix(origin) + own.cluster, bytes, random), bytes)
+    if (own !== null && !records.some((one) => one.cluster === own.cluster && fence.isAuthentic(one)))
+      await putFencingRecord(this.#bucket, origin, own, random)
+    return objects
   }
 }
 
-/** Returns the bucket with writes that fail once the cluster has been replaced. */
-export function guardBucket({ fence }: Core, bucket: Bucket): Bucket {
-  const checkPermit = async (): Promise<void> => {
-    if ((await fence.permit()) !== null) throw new SoukError('conflict', 'this cluster is not the live shop')
+/**
+ * Returns the bucket with writes that fail once the cluster has been replaced. It may still save its last
+ * log entries, which a takeover waits for. Each upload first awaits `prepare`.
+ */
+export function guardBucket({ fence }: Core, bucket: Bucket, prepare: () => Promise<void>): Bucket {
+  const checkPermit = async (isLastEntries: boolean): Promise<void> => {
+    const refusal = await fence.permit()
+    if (refusal === null || (refusal === 'replaced' && isLastEntries && fence.wasLive)) return
+    throw new SoukError('conflict', 'this cluster is not the live shop')
   }
   return {
     url: bucket.url,
     get: (key) => bucket.get(key),
     list: (prefix) => bucket.list(prefix),
-    put: (key, bytes) => checkPermit().then(() => bucket.put(key, bytes)),
-    delete: (key) => checkPermit().then(() => bucket.delete(key)),
+    async put(key, bytes) {
+      await checkPermit(/\/(log|erased|images)\//.test(key))
+      await prepare()
+      await bucket.put(key, bytes)
+    },
+    delete: (key) => checkPermit(false).then(() => bucket.delete(key)),
   }
 }

@@ -16,7 +16,7 @@ const partSizeBytesMin = 2 * 1024 * 1024
 /** Uploads a backup file without images in parts, and then the manifest that makes it count. */
 export async function uploadFullBackup(context: BucketContext, imageShipper: ImageShipper): Promise<void> {
   const { backups, bucket, clock, clusterTime, logger, metrics, raftDriver, random } = context
-  const id = getTimelineId(context)
+  let id = getTimelineId(context)
   const beganMs = clock.monotonicMs()
   const start = {
     index: raftDriver.appliedIndex,
@@ -50,6 +50,8 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     changedAtMs,
     erasedIndex,
   }
+  // A generation may have begun since the start.
+  id = getTimelineId(context)
   await upload(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
   // If this fails, the backup still counts, and the next one is a full one too.
   await upload(context, formatStem(id, 'carts', { ...fields, number: 0 }), cartList.finish())

@@ -2,17 +2,21 @@
  * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores
  * must know to choose objects, so one listing suffices.
  *
- *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-SIZE-NONCE-CHECKSUM
- *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM
+ *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-gGENERATION-SIZE-NONCE-CHECKSUM_SIGNATURE
+ *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM_SIGNATURE
  *     shops/ORIGIN/fencing/CLUSTER-SIZE-NONCE-CHECKSUM
+ *
+ * History records are in fencing/CLUSTER/history/, so that one request lists all that can stop a node.
  */
 
-import { createHash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
+import type { FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
+import { findGeneration, type Generations } from '../../../core/log/generations.ts'
 import type { Random } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
-import type { ClusterId } from '../../../util/ids.ts'
+import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
-import type { Bucket } from './port.ts'
+import type { Bucket, ListedObject } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */
 const fieldNames = {
@@ -37,17 +41,26 @@ const fieldNames = {
    * differential backup.
    */
   carts: ['index', 'atMs', 'upload', 'number', 'changedIndex'],
+  /** A history record as of `index`, by a cluster that has been running since `startedAtMs`. */
+  history: ['index', 'startedAtMs'],
 } as const
 
 type Kind = keyof typeof fieldNames
+const kinds = Object.keys(fieldNames) as Kind[]
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
 
 /** An object of Souk's. It `isWhole` if it has the size in its key, and the reader's encryption. */
 export type StoredObject = { readonly key: string; readonly isWhole: boolean }
+/** The last log entry that an object depends on, and its generation. */
+export type Stamp = { readonly index: LogIndex; readonly generation: string }
+/** An object of a timeline. One of 1.0.0-rc.2 has no stamp. */
+export type StampedObject = StoredObject & { readonly stamp: Stamp | null }
 /** An object with the fields of its key. */
-export type Stored<K extends Kind> = StoredObject & Fields<K>
+export type Stored<K extends Kind> = StampedObject & Fields<K>
 /** Names a timeline: the first cluster of its shop, and its own. */
 export type TimelineId = { readonly origin: ClusterId; readonly cluster: ClusterId }
+/** A timeline, and for a writer the generations with which it stamps its objects. */
+export type WriterId = TimelineId & { readonly writtenBy?: Generations }
 /** The objects of one timeline, each kind in log order. */
 export type StoredTimeline = TimelineId & { readonly [K in Kind]: Stored<K>[] }
 /** An image of the shop `origin`, which all its timelines share. */
@@ -60,22 +73,39 @@ export type Listing = {
 
 const root = 'shops/'
 const checksumLength = 32
+/** 80 bits. Each guess takes an upload, and a file's name may have only 255 bytes. */
+const signatureLength = 20
+const signaturesMax = 2
 const keyPattern = new RegExp(
-  String.raw`^shops\/([0-9a-f]{32})\/` +
-    String.raw`(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased|carts)\/(\d+(?:-\d+)*))` +
-    String.raw`-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:\.plain|\.[0-9a-f]{8}\.age)?$`,
+  String.raw`^shops\/([0-9a-f]{32})\/(?:images\/([0-9a-f]{32})|` +
+    String.raw`(?:fencing\/(?=\w+\/history\/))?([0-9a-f]{32})\/(${kinds.join('|')})\/` +
+    String.raw`(\d+(?:-\d+)*)(?:-g([0-9a-f]{16}))?)` +
+    String.raw`-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:_[0-9a-f]{20}){0,2}(?:\.plain|\.[0-9a-f]{8}\.age)?$`,
 )
 
 /** Marks an object that is not encrypted, in the listing of a reader with a backup key. */
 export const plainSuffix = '.plain'
 
 /** Returns the start of a key, up to the first field that is not given. */
-export function formatStem<K extends Kind>(id: TimelineId, kind: K, fields: Partial<Fields<K>>): string {
+export function formatStem<K extends Kind>(id: WriterId, kind: K, fields: Partial<Fields<K>>): string {
   const numbers = fieldNames[kind].flatMap((name) => (fields as Record<string, number>)[name] ?? [])
   const texts = numbers.map((value, position) =>
     String(Math.floor(value)).padStart(position === 0 ? 15 : 0, '0'),
   )
-  return `${root}${id.origin}/${id.cluster}/${kind}/${texts.join('-')}`
+  const generation = findGeneration(id.writtenBy ?? [], getStampIndex(fields))
+  if (generation !== null) texts.push(`g${generation}`)
+  const folder =
+    kind === 'history' ? `${formatFencingPrefix(id.origin)}${id.cluster}/` : formatClusterPrefix(id)
+  return `${folder}${kind}/${texts.join('-')}`
+}
+
+function getStampIndex(fields: { readonly [name: string]: number | undefined }): LogIndex {
+  return Math.max(fields['through'] ?? fields['index'] ?? 0, fields['changedIndex'] ?? 0)
+}
+
+/** Returns what the keys of a cluster's objects start with, except those of its history records. */
+export function formatClusterPrefix({ origin, cluster }: TimelineId): string {
+  return `${root}${origin}/${cluster}/`
 }
 
 /** Returns the start of an image's key. */
@@ -88,9 +118,9 @@ export function formatFencingPrefix(origin: ClusterId): string {
   return `${root}${origin}/fencing/`
 }
 
-/** Returns whether a key is that of a fencing record. */
+/** Returns whether a key is that of a fencing record or a probe, which are never encrypted. */
 export function isFencingKey(key: string): boolean {
-  return key.includes('/fencing/')
+  return key.includes('/fencing/') && !key.includes('/history/')
 }
 
 /** Returns why an object's encryption is not the reader's, or null if it is. */
@@ -120,13 +150,25 @@ function computeChecksum(keyStart: string, bytes: Uint8Array): string {
   return createHash('sha256').update(keyStart).update(bytes).digest('hex').slice(0, checksumLength)
 }
 
+/** Returns the shortened signatures of a key. During a rotation, the secret has two keys. */
+function sign(unsigned: string, signer: FencingSigner): string[] {
+  return signer.sign('fencing', unsigned).map((one) => hash('sha256', one).slice(0, signatureLength))
+}
+
+/** Returns whether a holder of the cluster secret has written a key, and so the bytes that match it. */
+export function isSigned(key: string, signer: FencingSigner): boolean {
+  const [unsigned, ...signatures] = key.split('_')
+  return sign(unsigned!, signer).some((signature) => signatures.includes(signature))
+}
+
 /**
  * Returns a key that was never used, because some servers delete the old object when an overwrite is
  * interrupted.
  */
-export function createKey(stem: string, bytes: Uint8Array, random: Random): string {
+export function createKey(stem: string, bytes: Uint8Array, random: Random, signer?: FencingSigner): string {
   const start = `${stem}-${bytes.byteLength}-${Buffer.from(random.bytes(6)).toString('hex')}-`
-  return start + computeChecksum(start, bytes)
+  const unsigned = start + computeChecksum(start, bytes)
+  return [unsigned, ...(signer ? sign(unsigned, signer).slice(0, signaturesMax) : [])].join('_')
 }
 
 /** Returns the size that was written under a key. */
@@ -136,22 +178,27 @@ export function readSizeBytes(key: string): number {
 
 /** Returns whether `bytes` are what was written under `key`. */
 export function matchesKey(key: string, bytes: Uint8Array): boolean {
-  return key.endsWith(computeChecksum(key.slice(0, -checksumLength), bytes))
+  const unsigned = key.split('_')[0]!
+  return unsigned.endsWith(computeChecksum(unsigned.slice(0, -checksumLength), bytes))
 }
 
-/** Lists the whole bucket. Objects with other keys are not Souk's, and are ignored. */
-export async function listBucket(bucket: Bucket): Promise<Listing> {
+/** Lists the whole bucket, or some `objects` of it. Those with other keys are not Souk's, and are ignored. */
+export async function listBucket(
+  bucket: Bucket,
+  objects: AsyncIterable<ListedObject> | Iterable<ListedObject> = bucket.list(root),
+): Promise<Listing> {
   const timelines = new Map<string, StoredTimeline>()
   const images: StoredImage[] = []
-  for await (const { key, sizeBytes } of bucket.list(root)) {
+  for await (const { key, sizeBytes } of objects) {
     const match = keyPattern.exec(key)?.slice(1)
     if (match === undefined) continue
-    const [origin, name, cluster, kind, numbers, size] = match as [
+    const [origin, name, cluster, kind, numbers, generation, size] = match as [
       ClusterId,
       ImageName | undefined,
       ClusterId,
       Kind,
       string,
+      string | undefined,
       string,
     ]
     // rclone lists an upload that is in progress, but does not serve it.
@@ -170,20 +217,35 @@ export async function listBucket(bucket: Bucket): Promise<Listing> {
     const timeline = timelines.getOrInsertComputed(origin + cluster, () =>
       createEmptyTimeline({ origin, cluster }),
     )
-    timeline[kind].push({ ...object, ...fields } as never)
+    const stamp = generation === undefined ? null : { index: getStampIndex(fields), generation }
+    timeline[kind].push({ ...object, ...fields, stamp } as never)
   }
-  for (const { full, part, log, erased, carts } of timelines.values())
-    for (const objects of [full, part, log, erased, carts])
-      objects.sort((one, other) => (one.key < other.key ? -1 : 1))
+  for (const timeline of timelines.values())
+    for (const kind of kinds) timeline[kind].sort((one, other) => (one.key < other.key ? -1 : 1))
   return { timelines: [...timelines.values()], images }
+}
+
+function createTimeline(
+  { origin, cluster }: TimelineId,
+  list: (kind: Kind) => StampedObject[],
+): StoredTimeline {
+  return { origin, cluster, ...Object.fromEntries(kinds.map((kind) => [kind, list(kind)])) } as StoredTimeline
 }
 
 /** Returns a timeline without objects. */
 export function createEmptyTimeline(id: TimelineId): StoredTimeline {
-  return { ...id, full: [], part: [], log: [], erased: [], carts: [] }
+  return createTimeline(id, () => [])
+}
+
+/** Returns a timeline with only some of its objects. */
+export function filterObjects(
+  timeline: StoredTimeline,
+  isKept: (object: StampedObject) => boolean,
+): StoredTimeline {
+  return createTimeline(timeline, (kind) => timeline[kind].filter(isKept))
 }
 
 /** Returns all objects of a timeline. */
-export function listObjects({ full, part, log, erased, carts }: StoredTimeline): StoredObject[] {
-  return [...full, ...part, ...log, ...erased, ...carts]
+export function listObjects(timeline: StoredTimeline): StampedObject[] {
+  return kinds.flatMap<StampedObject>((kind) => timeline[kind])
 }

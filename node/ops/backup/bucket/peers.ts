@@ -1,5 +1,5 @@
 import type { Core } from '../../../core/wiring.ts'
-import type { ClusterId, MemberId } from '../../../util/ids.ts'
+import type { MemberId } from '../../../util/ids.ts'
 import { abandonedMax, bucketHeartbeat, type BucketReport } from '../messages.ts'
 import type { Bucket } from './port.ts'
 import type { BucketProgress } from './progress.ts'
@@ -15,7 +15,7 @@ export class BucketPeers {
   #urlHash: string | null
   readonly #progress: BucketProgress
   readonly #tasks: TaskStates
-  #abandoned: readonly ClusterId[] = []
+  #abandoned: readonly string[] = []
   /** The monotonic time of the last `relocate`. Earlier listings are out of date. */
   relocatedAtMs = -Infinity
 
@@ -68,12 +68,12 @@ export class BucketPeers {
   }
 
   /** Reports the abandoned timelines in this node's last listing, while it is the writer. */
-  reportAbandoned(clusters: readonly ClusterId[]): void {
+  reportAbandoned(clusters: readonly string[]): void {
     this.#abandoned = clusters.slice(0, abandonedMax)
   }
 
-  /** Returns the clusters whose changes are in the bucket, and neither in this shop nor given up. */
-  listAbandoned(): ClusterId[] {
+  /** Returns the names of the histories with changes in the bucket, and neither in this shop nor given up. */
+  listAbandoned(): string[] {
     return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
   }
 

@@ -2,15 +2,20 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
+import { chooseHistory, formatName, type History } from '../history/histories.ts'
 import {
   describeEncryption,
   matchesKey,
-  type Listing,
+  type Stored,
   type StoredObject,
   type StoredTimeline,
 } from './keys.ts'
+import { decodeSegment } from './objects.ts'
 import type { Bucket } from './port.ts'
 import { findSpan } from './retention.ts'
+
+/** How many segments are downloaded at once. An hour has up to 1,800. */
+const readAhead = 8
 
 /** Downloads objects for a restore, and checks every byte. */
 export class BucketReader {
@@ -49,16 +54,29 @@ export class BucketReader {
   }
 }
 
-type DatedTimeline = StoredTimeline & ReturnType<typeof findSpan>
+/** Yields each segment with its entries, or with a text that names its damage. */
+export async function* readSegments(reader: BucketReader, segments: readonly Stored<'log'>[]) {
+  for (let start = 0; start < segments.length; start += readAhead) {
+    const batch = segments.slice(start, start + readAhead)
+    const contents = await Promise.all(batch.map((segment) => reader.read([segment])))
+    for (const [position, bytes] of contents.entries())
+      yield {
+        ...batch[position]!,
+        entries: typeof bytes === 'string' ? bytes : decodeSegment(bytes),
+      }
+  }
+}
+
+type DatedTimeline = History & ReturnType<typeof findSpan>
 
 /**
  * Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it.
  */
-export function describeTimeline(timeline: StoredTimeline, records: readonly FencingRecord[]): string {
+export function describeTimeline(timeline: History, records: readonly FencingRecord[]): string {
   const { startMs, endMs } = findSpan(timeline)
   const successor = records.find(({ replaces }) => replaces.includes(timeline.cluster))
   return (
-    `cluster ${timeline.cluster}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
+    `${formatName(timeline)}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
     (successor === undefined ? '' : `, replaced by cluster ${successor.cluster}`)
   )
 }
@@ -71,6 +89,15 @@ export function listClusters(
   return Object.fromEntries([...records, ...timelines].map(({ cluster }) => [cluster, 0]))
 }
 
+/** Returns the histories that `--cluster` may mean. A cluster's id means its own one, if that is clear. */
+export function selectNamed<One extends History>(histories: readonly One[], start: string | null): One[] {
+  const named = histories.filter(({ cluster, name }) =>
+    [cluster, name].some((id) => id.startsWith(start ?? '')),
+  )
+  const clusters = Map.groupBy(named, ({ cluster }) => cluster)
+  return named.filter((one) => (chooseHistory(clusters.get(one.cluster)!) ?? one) === one)
+}
+
 /**
  * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest
  * state.
@@ -78,7 +105,7 @@ export function listClusters(
  * had replaced the other. Only the operator knows which was production.
  */
 export function chooseTimeline(
-  { timelines }: Listing,
+  timelines: readonly History[],
   records: readonly FencingRecord[],
   { url, cluster, toMs }: { readonly url: string; readonly cluster: string | null; readonly toMs: number },
 ) {
@@ -88,7 +115,7 @@ export function chooseTimeline(
     .sort((one, other) => one.startMs - other.startMs)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
   const choices = all.map((timeline) => `\n  ${describeTimeline(timeline, records)}`).join('')
-  const named = all.filter((timeline) => timeline.cluster.startsWith(cluster ?? ''))
+  const named = selectNamed(all, cluster)
   const head = named.at(-1)
   if (head === undefined)
     throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
@@ -98,7 +125,9 @@ export function chooseTimeline(
     (other.endMs <= target.endMs &&
       records.some((record) => record.cluster === target.cluster && record.replaces.includes(other.cluster)))
   const isRival = (other: DatedTimeline): boolean =>
-    other.origin !== target.origin || (other.startMs <= target.startMs && !hasStopped(other))
+    other.origin !== target.origin ||
+    other.cluster === target.cluster ||
+    (other.startMs <= target.startMs && !hasStopped(other))
   if (named.some((other) => other !== target && isRival(other)))
     throw new SoukError(
       'conflict',

@@ -6,7 +6,14 @@ import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
 import { selectDaily } from '../daily.ts'
 import { findCartList } from './backup-plan.ts'
-import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
+import {
+  createEmptyTimeline,
+  listObjects,
+  type Stored,
+  type StoredImage,
+  type StoredObject,
+  type StoredTimeline,
+} from './keys.ts'
 import type { BucketSettings } from './port.ts'
 
 /**
@@ -97,6 +104,10 @@ type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly own: StoredTimeline
   /** The other timelines of the same shop. */
   readonly others: readonly StoredTimeline[]
+  /** The histories, of any cluster, that may be the only copy of something. */
+  readonly abandoned?: readonly StoredTimeline[]
+  /** The objects of the other histories of this cluster. */
+  readonly foreign?: StoredTimeline
   readonly replaces: ClusterIndexes | undefined
   readonly nowMs: number
 }
@@ -108,6 +119,8 @@ type RetentionInput = Omit<BucketSettings, 'bucket'> & {
 export function findExpired({
   own,
   others,
+  abandoned = [],
+  foreign = createEmptyTimeline(own),
   replaces,
   nowMs,
   keep,
@@ -136,9 +149,19 @@ export function findExpired({
   const replaced = others.filter((other) => {
     const { endMs } = findSpan(other)
     const isPast = isOld(endMs) && nowMs - endMs >= keepDays * dayMs
-    return mayReplace && isPast && endMs < newest.atMs && !isAbandoned(other, replaces)
+    const isNeeded =
+      isAbandoned(other, replaces) || abandoned.some(({ cluster }) => cluster === other.cluster)
+    return mayReplace && isPast && endMs < newest.atMs && !isNeeded
   })
-  return new Set([
+  // A history without changes of its own is left by a clone that did nothing, or by an idle restart.
+  const foreignEndMs = foreign.history.reduce(
+    (endMs, { startedAtMs }) => Math.max(endMs, startedAtMs),
+    findSpan(foreign).endMs,
+  )
+  const isEmpty = foreign.log.length === 0 && !abandoned.some(({ cluster }) => cluster === own.cluster)
+  const isAlone = others.length + abandoned.length === 0
+  const needed = new Set(abandoned.flatMap(listObjects).map(({ key }) => key))
+  const expired = [
     ...superseded,
     // Parts without a manifest may belong to an upload in progress.
     ...own.part.filter(
@@ -150,9 +173,14 @@ export function findExpired({
     ...own.log.filter(
       ({ through }, position) => through <= (own.log.length - position > segmentsMax ? newest : oldest).index,
     ),
-    ...own.erased.filter(({ through }) => others.length === 0 && through <= erasedThrough),
+    ...own.erased.filter(({ through }) => isAlone && through <= erasedThrough),
     ...replaced.flatMap(listObjects),
-  ])
+    ...own.history.filter(
+      ({ index }) => index < (own.history.findLast(({ isWhole }) => isWhole)?.index ?? 0),
+    ),
+    ...(isEmpty && isOld(foreignEndMs) ? listObjects(foreign) : []),
+  ]
+  return new Set(expired.filter(({ key }) => !needed.has(key)))
 }
 
 /**

@@ -4,6 +4,15 @@ import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
+import {
+  nameByGeneration,
+  hasOwnChanges,
+  isSideHistory,
+  listDistinct,
+  listHistories,
+  selectHistory,
+  type History,
+} from '../history/histories.ts'
 import { findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadDifferential } from './differential.ts'
@@ -12,7 +21,10 @@ import { ImageShipper } from './image-shipper.ts'
 import {
   checkEncryption,
   createEmptyTimeline,
+  filterObjects,
+  isSigned,
   listBucket,
+  listObjects,
   type Stored,
   type StoredImage,
   type StoredObject,
@@ -37,6 +49,8 @@ const tickMs = 1_000
 const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
+/** After a fork, the other side saves its last changes before it stops. The status should show them soon. */
+const afterFork = { durationMs: 60_000, listingIntervalMs: 10_000 }
 /** How long a shutdown waits for the bucket. A shop with one host is closed meanwhile. */
 const flushTimeoutMs = 3_000
 const retryDelaysMsMax: Record<Task, number> = {
@@ -51,7 +65,12 @@ const retryDelaysMsMax: Record<Task, number> = {
 /** This shop's objects. */
 type ShopListing = {
   readonly own: StoredTimeline
+  /** The other clusters. */
   readonly others: readonly StoredTimeline[]
+  /** The histories with changes that this shop lacks, and that nobody has given up. */
+  readonly abandoned: readonly History[]
+  /** The objects of this cluster's other histories. */
+  readonly foreign: StoredTimeline
   readonly images: readonly StoredImage[]
 }
 
@@ -79,6 +98,8 @@ export class BucketWriter {
   #outdatedAtMs = -Infinity
   #shippedAtMs = -Infinity
   #canDelete = true
+  /** A segment that contradicts this log. It still does after the log has outgrown or compacted it. */
+  #conflictingKey: string | null = null
 
   constructor(context: BucketContext) {
     this.#context = context
@@ -109,6 +130,10 @@ export class BucketWriter {
     })
   }
 
+  async beforeRetirement(): Promise<void> {
+    await this.flushBeforeStop()
+  }
+
   /** Returns whether this node has a current listing. */
   #isListed(): boolean {
     const { tasks } = this.#context
@@ -129,8 +154,10 @@ export class BucketWriter {
     const isDetached = this.#log.isDetached()
     // Another writer has skipped entries since the listing.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
+    const hasJustForked = nowMs - this.#context.historyGuard.forkedAtMs < afterFork.durationMs
+    const intervalMsMax = hasJustForked ? afterFork.listingIntervalMs : listingIntervalMsMax
     const isListingDue =
-      !isListed || isDetached || hasNewGap || nowMs - listedAtMs >= Math.min(everyMs, listingIntervalMsMax)
+      !isListed || isDetached || hasNewGap || nowMs - listedAtMs >= Math.min(everyMs, intervalMsMax)
     const isLogDue = nowMs - this.#shippedAtMs >= segmentIntervalMsMin
     this.#run('log', isLogDue, () => this.#shipLog())
     this.#run('images', isListed, () => this.#images.ship())
@@ -187,16 +214,13 @@ export class BucketWriter {
    * Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces.
    */
   async #list(): Promise<void> {
-    const { peers, progress, clock, stores } = this.#context
+    const { peers, progress, clock, signer } = this.#context
     const atMs = clock.monotonicMs()
     // A listing may miss segments that arrive while it runs.
     let expectedIndex = progress.shippedIndex
     const listing = await this.#verifier.inspect(() => this.#listShop())
-    const { own, others } = listing
-    const { replaces } = stores.shop.timelines.current() ?? {}
-    peers.reportAbandoned(
-      others.filter((other) => isAbandoned(other, replaces)).map(({ cluster }) => cluster),
-    )
+    const { own, abandoned } = listing
+    peers.reportAbandoned(abandoned.map(({ name }) => name))
     const complete = listCompleteBackups(own)
     const newest = complete.at(-1)
     const reach = newest === undefined ? null : findReach(own, newest)
@@ -213,13 +237,15 @@ export class BucketWriter {
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
     const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
-    this.#listed = { atMs, own, base: isIntact && !isLogTooLong ? newest! : null }
+    // A node catches up only from what is signed, so a change of the secret needs a new backup.
+    const isUsable = isIntact && !isLogTooLong && isSigned(newest!.key, signer)
+    this.#listed = { atMs, own, base: isUsable ? newest! : null }
     this.#unpruned = listing
   }
 
   /** @throws `conflict` if writing would hide another shop, or mix two histories of this one. */
   async #listShop(): Promise<ShopListing> {
-    const { bucket, backups, raftDriver, stores } = this.#context
+    const { bucket, backups, historyGuard, raftDriver, stores } = this.#context
     const id = getTimelineId(this.#context)
     // Without a primary, fail before the requests.
     await backups.catchUp()
@@ -232,22 +258,33 @@ export class BucketWriter {
       )
     const ownImages = images.filter(({ origin }) => origin === id.origin)
     checkEncryption(related, ownImages)
-    const own = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
+    const whole = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
+    const others = related.filter((timeline) => timeline !== whole)
+    const histories = listDistinct(await historyGuard.compare(whole))
+    const otherHistories = await listHistories(bucket, others)
     await backups.catchUp()
+    const generations = stores.shop.generations()
+    const own = selectHistory(whole, generations)
+    // Only a snapshot with the memory of a running process continues within a generation.
     const last = own.log.at(-1)
     const [entry] = last === undefined ? [] : stores.log.entries(last.through, last.through, 0)
     const isAhead = Math.max(last?.through ?? 0, own.full.at(-1)?.index ?? 0) > raftDriver.appliedIndex
-    if (isAhead || (entry !== undefined && !isDamaged(entry) && computeEntryCrc(entry) !== last?.lastCrc))
+    const differs = entry !== undefined && !isDamaged(entry) && computeEntryCrc(entry) !== last?.lastCrc
+    if (differs || (last?.through ?? 0) > raftDriver.appliedIndex) this.#conflictingKey = last!.key
+    if (isAhead || own.log.some(({ key }) => key === this.#conflictingKey))
       throw new SoukError(
         'conflict',
         '--backup-to has changes that this cluster lacks, so it runs from an old copy of its disks; ' +
           'restore from the bucket, or choose another prefix',
       )
-    return {
-      own,
-      others: related.filter((timeline) => timeline !== own),
-      images: ownImages,
-    }
+    const { replaces } = stores.shop.timelines.current() ?? {}
+    const abandoned = [
+      ...histories.filter((one) => hasOwnChanges(one, generations)).map(nameByGeneration),
+      ...otherHistories.filter((one) => isAbandoned(one, replaces) || isSideHistory(one, generations)),
+    ]
+    const ownObjects = new Set(listObjects(own))
+    const foreign = filterObjects(whole, (object) => !ownObjects.has(object))
+    return { own, others, abandoned, foreign, images: ownImages }
   }
 
   async #takeIfDue(): Promise<void> {
@@ -281,11 +318,13 @@ export class BucketWriter {
     const { bucket, clock, clusterTime, logger, stores, keep, keepDays, everyMs } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
-    const { own, others, images } = listing
+    const { own, others, abandoned, foreign, images } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
     const expired = findExpired({
       own,
       others,
+      abandoned,
+      foreign,
       replaces,
       keep,
       keepDays,
@@ -293,7 +332,7 @@ export class BucketWriter {
       directory: this.#context.directory,
       nowMs: getTrustedMs(clusterTime),
     })
-    const manifests = [own, ...others].flatMap(({ full }) => full)
+    const manifests = [own, foreign, ...others].flatMap(({ full }) => full)
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',
     )

@@ -1,8 +1,8 @@
 /** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
 
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import { findForkIndex, type Generations } from '../../../core/log/generations.ts'
 import type { LogStore } from '../../../core/log/store.ts'
-import type { LogEntry } from '../../../core/raft/types.ts'
 import { needsOldRules } from '../../../core/state/entry.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
@@ -12,13 +12,16 @@ import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import { listBucket, type TimelineId } from '../bucket/keys.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
-import { BucketReader, describeTimeline, listClusters } from '../bucket/reader.ts'
+import { BucketReader, describeTimeline, listClusters, readSegments } from '../bucket/reader.ts'
 import { findReach, isAbandoned } from '../bucket/retention.ts'
-import { readSegments } from './bucket-replay.ts'
+import { appendCommitted } from '../history/catch-up.ts'
+import { chooseHistory, hasOwnChanges, listHistories, stops, type History } from '../history/histories.ts'
 
 /** A surviving node, as far as a comparison with its backup needs it. */
 export type SurvivorPosition = TimelineId & {
   readonly appliedIndex: LogIndex
+  /** The generations of the applied entries. */
+  readonly generations: Generations
   /** The last entry of its log that is known to be committed, or null if it does not store the log. */
   readonly committedIndex: LogIndex | null
   /** What its cluster has replaced. */
@@ -57,20 +60,6 @@ export function toCovered(
   return { ...Object.fromEntries(Object.keys(replaces).map((one) => [one, Infinity])), [cluster]: reachIndex }
 }
 
-/** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
-function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
-  const first = entries.findIndex(({ index, term }) => index > log.lastIndex() || log.termAt(index) !== term)
-  if (first < 0) return
-  const append = entries.slice(first)
-  const { index } = append[0]!
-  const { term } = append.at(-1)!
-  log.persist({
-    hardState: term > log.hardState().term ? { term, vote: null } : null,
-    truncateFrom: index <= log.lastIndex() ? index : null,
-    append,
-  })
-}
-
 /**
  * Compares a survivor with the bucket. It changes neither.
  * @throws `storage-failed`
@@ -79,11 +68,20 @@ export async function compareWithBucket(
   bucket: Bucket,
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
-  const { origin, cluster, appliedIndex, committedIndex } = survivor
+  const { origin, cluster, appliedIndex, committedIndex, generations } = survivor
   const listing = await listBucket(bucket)
   const records = listRecords(await readFencingRecords(bucket, origin))
-  const related = listing.timelines.filter((timeline) => timeline.origin === origin)
-  const own = related.find((timeline) => timeline.cluster === cluster)
+  const related = await listHistories(
+    bucket,
+    listing.timelines.filter((timeline) => timeline.origin === origin),
+  )
+  const continues = (one: History): boolean =>
+    one.cluster === cluster && appliedIndex <= findForkIndex(generations, one.generations)
+  const own = chooseHistory(related.filter(continues)) ?? undefined
+  const isLacked = (one: History): boolean => {
+    if (one.cluster !== cluster || one === own) return isAbandoned(one, covered)
+    return hasOwnChanges(one, own?.generations ?? generations) && !(own !== undefined && stops(own, one))
+  }
   const reachIndex =
     own === undefined || committedIndex === null
       ? (committedIndex ?? 0)
@@ -111,9 +109,7 @@ export async function compareWithBucket(
   return {
     reachIndex,
     clusters: listClusters(related, records),
-    lacks: related
-      .filter((timeline) => isAbandoned(timeline, covered))
-      .map((timeline) => describeTimeline(timeline, records)),
+    lacks: related.filter(isLacked).map((timeline) => describeTimeline(timeline, records)),
     async catchUp(log, images) {
       const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))
       await mapConcurrently(

@@ -11,13 +11,10 @@ import { findImageNames, imageNameSchema, type ImageName } from '../../../util/i
 import { Metrics } from '../../../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from '../bucket/keys.ts'
 import { readEntryTimeMs } from '../bucket/log-shipper.ts'
-import { decodeObject, decodeSegment, describeOldSegment } from '../bucket/objects.ts'
-import type { BucketReader } from '../bucket/reader.ts'
+import { decodeObject, describeOldSegment } from '../bucket/objects.ts'
+import { readSegments, type BucketReader } from '../bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from '../file.ts'
 import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
-
-/** How many segments are downloaded at once. An hour has up to 1,800. */
-const readAhead = 8
 
 /** What a replay depends on. */
 export type ReplayPorts = Pick<RestorePorts, 'identity'> & {
@@ -112,19 +109,6 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
     shop.lastChange().atMs,
   )
   return false
-}
-
-/** Yields each segment with its entries, or with a text that names its damage. */
-export async function* readSegments(reader: BucketReader, segments: readonly Stored<'log'>[]) {
-  for (let start = 0; start < segments.length; start += readAhead) {
-    const batch = segments.slice(start, start + readAhead)
-    const contents = await Promise.all(batch.map((segment) => reader.read([segment])))
-    for (const [position, bytes] of contents.entries())
-      yield {
-        ...batch[position]!,
-        entries: typeof bytes === 'string' ? bytes : decodeSegment(bytes),
-      }
-  }
 }
 
 /** Replays the segments, which may overlap, up to `toMs` or the first gap. */

@@ -1,6 +1,7 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
 import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import { findForkIndex } from '../../../core/log/generations.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
@@ -23,11 +24,18 @@ import {
 } from '../bucket/keys.ts'
 import { decodeObject, erasureSchema, readErasures, type Erasure } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
-import { BucketReader, chooseTimeline, describeTimeline, listClusters } from '../bucket/reader.ts'
+import {
+  BucketReader,
+  chooseTimeline,
+  describeTimeline,
+  listClusters,
+  readSegments,
+} from '../bucket/reader.ts'
 import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Summary } from '../file.ts'
+import { formatName, isSideHistory, listHistories, stops, type History } from '../history/histories.ts'
 import { applyDifferential } from './bucket-carts.ts'
-import { listUsedImages, readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
+import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
 
 /** What the operator asks for. */
@@ -70,12 +78,13 @@ export function listLostOrders(head: RestoringStores, { shop }: RestoringStores)
   const lines: string[] = []
   const { code = '', digits = 0 } = head.shop.currency.get() ?? {}
   const sql = 'SELECT id FROM orders WHERE log_index < ? ORDER BY log_index DESC LIMIT 1'
+  const forkIndex = findForkIndex(head.shop.generations(), shop.generations())
   for (let before = Number.MAX_SAFE_INTEGER; ;) {
     const id = head.connections.shop.one<{ id: OrderId }>(sql, before)?.id
     if (id === undefined) break
     before = head.shop.orders.getHead(id)!.index
     const own = shop.orders.getHead(id)
-    if (own?.index === before) break
+    if (own?.index === before && before <= forkIndex) break
     const { number, createdAt, status, total } = head.shop.orders.get(id)!
     if (number !== null && own === null)
       lines.push(`${number}  ${createdAt}  ${(total / 10 ** digits).toFixed(digits)} ${code}  ${status}`)
@@ -363,18 +372,27 @@ export async function restoreFromBucket(
   const origins = new Set(listing.timelines.map(({ origin }) => origin))
   const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
   const records = stored.flatMap(listRecords)
+  const timelines = await listHistories(bucket, listing.timelines)
   const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
-  const { target, head, others } = chooseTimeline(listing, records, wanted)
-  const offer = (other: StoredTimeline): string =>
+  const { target, head, others } = chooseTimeline(timelines, records, wanted)
+  const offer = (other: History): string =>
     `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
   const listReplaced = () => listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
+  // An erasure that somebody has tried out on a clone must not be repeated in the shop.
+  const isShop = (one: History): boolean =>
+    one.name === target.name || !timelines.some((other) => stops(other, one))
   try {
-    const restored = await new Restore(bucket, listing, choice, { ...ports, listReplaced }).run(target, head)
-    const covered = restored.stores.shop.timelines.current()!.replaces
+    const restore = new Restore(bucket, { ...listing, timelines: timelines.filter(isShop) }, choice, {
+      ...ports,
+      listReplaced,
+    })
+    const restored = await restore.run(target, head)
+    const { shop } = restored.stores
+    const covered = shop.timelines.current()!.replaces
     const warnings = [target, ...related]
-      .filter((timeline) => isAbandoned(timeline, covered))
-      .map(({ cluster }) => `not in it: changes of cluster ${cluster}, which stay in the bucket`)
+      .filter((timeline) => isAbandoned(timeline, covered) || isSideHistory(timeline, shop.generations()))
+      .map((timeline) => `not in it: changes of ${formatName(timeline)}, which stay in the bucket`)
     return { ...restored, notes: [...restored.notes, ...others.map(offer), ...warnings] }
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'not-found') throw error

@@ -26,6 +26,8 @@ export type RestorePorts = {
   /** Wall-clock time. */
   readonly nowMs: number
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
+  /** The id of the new cluster, if a fencing record names it already. */
+  readonly cluster?: ClusterId
   /** Whether the new cluster is a copy. Otherwise it takes over. */
   readonly isCopy: boolean
   /**
@@ -169,10 +171,10 @@ function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
 function startNewTimeline(
   stores: RestoringStores,
   summary: Summary,
-  { random, nowMs, erased, isCopy, listReplaced }: RestorePorts,
+  { random, nowMs, erased, isCopy, listReplaced, cluster }: RestorePorts,
 ): void {
   const { shop, local } = stores
-  const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
+  const id = cluster ?? (random.bytes(16).toHex() as ClusterId)
   const beginning = skipAhead(summary.index, id)
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))

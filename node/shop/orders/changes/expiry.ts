@@ -1,4 +1,5 @@
 import { getTrustedMs } from '../../../core/log/calendar.ts'
+import { hourMs } from '../../../util/durations.ts'
 import { repeatingTask } from '../../../util/timing.ts'
 import { expireOrder, issueHeldInvoice } from '../commands.ts'
 import type { OrderContext } from '../orders-table.ts'
@@ -9,9 +10,10 @@ const batchMax = 20
 
 /** While this node is the primary, cancels the orders that are unpaid after their deadline. */
 export function expireUnpaidOrders(context: OrderContext): void {
-  const { clusterTime, log, shop } = context
+  const { clusterTime, fence, log, shop } = context
   const expireDue = async (): Promise<void> => {
-    while (log.mayRunJobs()) {
+    // The payment may be among the changes that only the backup has.
+    while (log.mayRunJobs() && !fence.mayBeOutdated(hourMs)) {
       const due = shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax)
       const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
       if (!expired.includes(true)) return

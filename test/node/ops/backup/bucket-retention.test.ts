@@ -11,7 +11,7 @@ import { clusterId } from '../../../fixtures/stores.ts'
 function createTimeline(...indexes: number[]): StoredTimeline {
   const timeline = createEmptyTimeline({ origin: clusterId, cluster: clusterId })
   for (const index of indexes) {
-    const common = { isWhole: true, index, atMs: index, upload: index }
+    const common = { isWhole: true, stamp: null, index, atMs: index, upload: index }
     timeline.part.push({ ...common, key: `part ${index}`, number: 0 })
     timeline.full.push({
       ...common,
@@ -55,7 +55,15 @@ test('a backup that lacks a part replaces no other', () => {
 test('segments beyond the limit are deleted, but none after the newest full backup', () => {
   const own = createTimeline(1, 3)
   for (let from = 2; from < segmentsMax + 10; from += 1)
-    own.log.push({ key: `log ${from}`, isWhole: true, from, through: from, atMs: from, lastCrc: 0 })
+    own.log.push({
+      key: `log ${from}`,
+      isWhole: true,
+      stamp: null,
+      from,
+      through: from,
+      atMs: from,
+      lastCrc: 0,
+    })
   expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
 })
 
@@ -67,7 +75,7 @@ test('daily backups reach back 30 days and no more than 31, with the erasures si
     const { full, part } = createTimeline(atMs)
     own.full.push({ ...full[0]!, key: `full ${String(hour).padStart(4, '0')}` })
     own.part.push(...part)
-    own.erased.push({ key: `erased ${hour}`, isWhole: true, from: atMs, through: atMs })
+    own.erased.push({ key: `erased ${hour}`, isWhole: true, stamp: null, from: atMs, through: atMs })
     const expired = findExpired({
       own,
       others: [],

@@ -1,0 +1,203 @@
+/** Divides the objects of a cluster into its histories, and decides which one is the shop's. */
+
+import { z } from 'zod'
+import {
+  findForkIndex,
+  findGeneration,
+  generationIdSchema,
+  generationsSchema,
+  type Generations,
+} from '../../../core/log/generations.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import {
+  filterObjects,
+  listObjects,
+  matchesKey,
+  type Stamp,
+  type Stored,
+  type StoredTimeline,
+} from '../bucket/keys.ts'
+import { decodeObject } from '../bucket/objects.ts'
+import type { Bucket } from '../bucket/port.ts'
+import { findLastChange } from '../bucket/retention.ts'
+
+/** The most histories of one cluster that are told apart, and that a history remembers. */
+export const historiesMax = 100
+
+/** Validates what a history has decided about another, which it names by its last generation. */
+export const rivalSchema = z.object({ id: generationIdSchema, mustStop: z.boolean() })
+/** Another history of the same cluster. It `mustStop` if it was started while this one ran. */
+export type Rival = z.infer<typeof rivalSchema>
+
+const recordSchema = z.object({
+  generations: generationsSchema,
+  rivals: z.array(rivalSchema).max(historiesMax).readonly(),
+})
+/** The content of a history record. */
+export type HistoryRecord = z.infer<typeof recordSchema>
+
+/** The objects of one history. Those before a fork are the very same objects in both histories. */
+export type History = StoredTimeline &
+  HistoryRecord & {
+    /** What `--cluster` takes: the cluster's id, or after a fork the id of the last generation. */
+    readonly name: string
+    /** Its newest record, or null if the bucket has none of this cluster. */
+    readonly record: Stored<'history'> | null
+  }
+
+/** Returns whether an object was written by a history. One of 1.0.0-rc.2 has no stamp, and fits any. */
+export function belongsTo(generations: Generations, stamp: Stamp | null): boolean {
+  return stamp === null || (findGeneration(generations, stamp.index) ?? stamp.generation) === stamp.generation
+}
+
+/** Returns the objects of a cluster that a history has written, and those for which `isAdopted` holds. */
+export function selectHistory(
+  timeline: StoredTimeline,
+  generations: Generations,
+  isAdopted: (stamp: Stamp) => boolean = () => false,
+): StoredTimeline {
+  const isOwn = (stamp: Stamp | null): boolean => belongsTo(generations, stamp) || isAdopted(stamp!)
+  // A part is stamped when its backup begins, which may be before the fork.
+  const foreign = new Set(timeline.full.flatMap(({ stamp, upload }) => (isOwn(stamp) ? [] : upload)))
+  const selected = filterObjects(timeline, ({ stamp }) => isOwn(stamp))
+  return { ...selected, part: selected.part.filter(({ upload }) => !foreign.has(upload)) }
+}
+
+/** Returns the content of a record, or null if it is gone or damaged. Its writer then replaces it. */
+async function readRecord(
+  bucket: Bucket,
+  { key, isWhole }: Stored<'history'>,
+): Promise<HistoryRecord | null> {
+  const bytes = isWhole ? await bucket.get(key) : null
+  if (bytes === null || !matchesKey(key, bytes)) return null
+  try {
+    return decodeObject(bytes, recordSchema).next().value as HistoryRecord
+  } catch {
+    // Its checksum is right, so somebody has planted it.
+    return null
+  }
+}
+
+/**
+ * Returns every history of a cluster, at least one. It downloads one record for each.
+ * @throws `storage-failed`
+ */
+export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): Promise<History[]> {
+  const ends = new Map<string, Stamp>()
+  for (const { stamp } of listObjects(timeline))
+    if (stamp !== null && stamp.index >= (ends.get(stamp.generation)?.index ?? 0))
+      ends.set(stamp.generation, stamp)
+  const tips: (HistoryRecord & { record: Stored<'history'> })[] = []
+  for (const record of timeline.history.toReversed()) {
+    const end = record.stamp && ends.get(record.stamp.generation)!
+    if (tips.length === historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
+    const content = await readRecord(bucket, record)
+    if (content?.generations.length) tips.push({ ...content, record })
+  }
+  // A generation that went on after the fork has lost its record if the other side took it for its own.
+  for (const end of ends.values()) {
+    if (tips.length >= historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
+    const child = tips.find(({ generations }) => generations.some(({ id }) => id === end.generation))
+    if (child === undefined) continue
+    const length = child.generations.findIndex(({ id }) => id === end.generation) + 1
+    const record = { ...child.record, index: 0, startedAtMs: 0 }
+    tips.push({ generations: child.generations.slice(0, length), rivals: [], record })
+  }
+  const name = timeline.cluster
+  if (tips.length === 0) return [{ ...timeline, name, generations: [], rivals: [], record: null }]
+  // If a record was deleted, only the running checksum can tell whom its objects continue.
+  const known = new Set(tips.flatMap(({ generations }) => generations.map(({ id }) => id)))
+  const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
+  return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
+}
+
+/** Returns the index of a history's last change. A decision about a rival counts before it is shipped. */
+function findEnd(history: History): LogIndex {
+  const { record, generations } = history
+  const hasDecided = record !== null && record.index > generations.at(-1)!.index
+  return Math.max(findLastChange(history), hasDecided ? record.index : 0)
+}
+
+/** Returns whether a history has changes after its fork from another. */
+export function hasOwnChanges(history: History, other: Generations): boolean {
+  const foreign = filterObjects(history, ({ stamp }) => !belongsTo(other, stamp))
+  return findLastChange(foreign) > findForkIndex(history.generations, other)
+}
+
+/** Returns what one history has decided about another: nothing if it has not seen that one. */
+export function listDecisions(one: HistoryRecord, about: Generations): Rival[] {
+  const forkIndex = findForkIndex(one.generations, about)
+  const own = about.filter((generation) => generation.index > forkIndex || generation === about.at(-1))
+  return one.rivals.filter((rival) => own.some(({ id }) => id === rival.id))
+}
+
+/** Returns whether one history has told another to stop. */
+export function stops(one: HistoryRecord, other: HistoryRecord): boolean {
+  return listDecisions(one, other.generations).some(({ mustStop }) => mustStop)
+}
+
+/** Returns a negative number if `one` is the shop rather than `other`, and 0 if nothing tells. */
+function compareHistories(one: History, other: History): number {
+  const rank = (own: History, rival: History): number =>
+    stops(own, rival) ? 2 : Math.min(1, listDecisions(own, rival.generations).length)
+  const difference = rank(other, one) - rank(one, other)
+  if (difference !== 0 || rank(one, other) > 0) return difference
+  return one.record!.startedAtMs - other.record!.startedAtMs
+}
+
+/**
+ * Returns the history that is the shop's, or null if only an operator can tell. One that has stopped the
+ * other wins, then one that has run on after seeing the other, and then the one that started first.
+ */
+export function chooseHistory(histories: readonly History[]): History | null {
+  const wins = (one: History) => histories.every((other) => other === one || compareHistories(one, other) < 0)
+  return histories.find(wins) ?? null
+}
+
+/**
+ * Returns the histories that have changes which no other has, named for the operator. A clone that was
+ * deleted before it changed anything is none.
+ */
+export function listDistinct(histories: readonly History[]): History[] {
+  const kept = new Set(histories)
+  // Of two with the same changes, the one with the newer carts stays.
+  for (const one of histories.toSorted((left, right) => findBackupTimeMs(left) - findBackupTimeMs(right))) {
+    const end = findEnd(one)
+    const covers = (other: History): boolean =>
+      other !== one && end <= findForkIndex(one.generations, other.generations)
+    if (kept.values().some(covers)) kept.delete(one)
+  }
+  return [...kept].map((one) => (kept.size === 1 ? one : nameByGeneration(one)))
+}
+
+/** Returns a history with the name that it has beside another one of its cluster. */
+export function nameByGeneration(history: History): History {
+  return { ...history, name: history.generations.at(-1)!.id }
+}
+
+function findBackupTimeMs({ full }: History): number {
+  return full.at(-1)?.atMs ?? 0
+}
+
+/**
+ * Returns the distinct histories of some clusters.
+ * @throws `storage-failed`
+ */
+export async function listHistories(
+  bucket: Bucket,
+  timelines: readonly StoredTimeline[],
+): Promise<History[]> {
+  const histories: History[] = []
+  for (const timeline of timelines) histories.push(...listDistinct(await splitHistories(bucket, timeline)))
+  return histories
+}
+
+/** Returns whether a history is one of several of its cluster, and has changes that another log lacks. */
+export function isSideHistory(history: History, own: Generations): boolean {
+  return history.name !== history.cluster && hasOwnChanges(history, own)
+}
+
+/** Returns `cluster ID`, or after a fork `history ID of cluster ID`. */
+export function formatName({ name, cluster }: History): string {
+  return name === cluster ? `cluster ${cluster}` : `history ${name} of cluster ${cluster}`
+}

@@ -1,0 +1,87 @@
+/** Keeps `souk restore --take-over` and `souk recover` from replacing a shop that is still running. */
+
+import { pollIntervalMs } from '../../../core/cluster/timelines/fencing.ts'
+import type { FormerMember } from '../../../core/cluster/timelines/timelines-table.ts'
+import type { Random } from '../../../util/clock.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
+import type { ClusterId } from '../../../util/ids.ts'
+import { formatFencingPrefix, listBucket, listObjects } from '../bucket/keys.ts'
+import type { Bucket, ListedObject } from '../bucket/port.ts'
+
+/** A live primary replies to a probe within this time. */
+export const watchMs = pollIntervalMs + 2_000
+const stepMs = 1_000
+const repliesMax = 4
+const replySuffix = '-reply'
+const probePattern = /\/fencing\/probe-[0-9a-f]{16}$/
+
+/** The ways in which a command can look for the shop. */
+export type LifePorts = {
+  readonly bucket: Bucket | null
+  readonly random: Random
+  readonly sleep: (delayMs: number) => Promise<unknown>
+  /** Returns whether a node responds at a peer address. */
+  readonly isListening: (p2p: string) => Promise<boolean>
+  /** Returns the shop's URL if a node responds there, and otherwise null. */
+  readonly askShop: () => Promise<string | null>
+}
+
+/** The shop that is about to be replaced. */
+export type ReplacedShop = { readonly origin: ClusterId; readonly members: readonly FormerMember[] }
+
+/**
+ * Replies to the probes in a listing of the fencing records. Call it on the primary.
+ * @throws `storage-failed`
+ */
+export async function replyToProbes(bucket: Bucket, objects: readonly ListedObject[]): Promise<void> {
+  const keys = new Set(objects.map(({ key }) => key))
+  const open = keys.values().filter((key) => probePattern.test(key) && !keys.has(key + replySuffix))
+  for (const key of open.take(repliesMax)) await bucket.put(key + replySuffix, Buffer.from('alive'))
+}
+
+/** A shop behind a firewall, and without an order just now, shows only in its reply. */
+async function watchBucket(
+  bucket: Bucket,
+  origin: ClusterId,
+  { random, sleep }: LifePorts,
+): Promise<string[]> {
+  const listKeys = async (): Promise<Set<string>> => {
+    const own = (await listBucket(bucket)).timelines.filter((timeline) => timeline.origin === origin)
+    return new Set(own.flatMap(listObjects).map(({ key }) => key))
+  }
+  const before = await listKeys()
+  // No shop uses this place. It may be an empty mount point, which a probe must not fill.
+  if (before.size === 0) return []
+  const probe = `${formatFencingPrefix(origin)}probe-${random.bytes(8).toHex()}`
+  // A key that can only read still sees the backup grow.
+  await bucket.put(probe, Buffer.from('probe')).catch(ignoreExpected)
+  try {
+    for (let waitedMs = 0; waitedMs < watchMs; waitedMs += stepMs) {
+      await sleep(stepMs)
+      if ((await bucket.get(probe + replySuffix)) !== null)
+        return [`its primary still writes to ${bucket.url}`]
+    }
+    return (await listKeys()).isSubsetOf(before) ? [] : [`the backup in ${bucket.url} still grows`]
+  } finally {
+    for (const key of [probe, probe + replySuffix]) await bucket.delete(key).catch(ignoreExpected)
+  }
+}
+
+/**
+ * Returns the evidence that a shop still runs, one statement each. Unless a node responds, it watches the
+ * bucket for twelve seconds. A bucket that is down is no evidence.
+ */
+export async function findSignsOfLife(
+  { origin, members }: ReplacedShop,
+  ports: LifePorts,
+): Promise<string[]> {
+  const responses = await Promise.all([
+    ports.askShop().then((url) => (url === null ? [] : [`a node responds at ${url}`])),
+    ...members.map(async ({ node, p2p }) =>
+      (await ports.isListening(p2p)) ? [`${node} responds at ${p2p}`] : [],
+    ),
+  ])
+  const signs = responses.flat()
+  if (signs.length > 0 || ports.bucket === null) return signs
+  return (await watchBucket(ports.bucket, origin, ports).catch(ignoreExpected)) ?? []
+}

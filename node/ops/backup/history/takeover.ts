@@ -1,0 +1,89 @@
+/** The order of a takeover: look for the old shop, fence it, wait until it stops, and only then read. */
+
+import { signFencingRecord, type FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
+import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
+import { SoukError } from '../../../util/errors.ts'
+import { seePage } from '../../../util/pages.ts'
+import { putFencingRecord } from '../bucket/fencing.ts'
+import { isSigned, listBucket } from '../bucket/keys.ts'
+import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
+
+/** A shop stops within two checks of its bucket, because its primary may get a successor first. */
+const roundsMax = 5
+
+/** What a takeover depends on, and what the operator has chosen. */
+export type TakeoverPorts = LifePorts & {
+  /** The cluster secret, or null if the command has none. */
+  readonly signer: FencingSigner | null
+  /** `--force` */
+  readonly isForced: boolean
+  /** Tells the operator something at once. */
+  readonly report: (line: string) => void
+}
+
+/**
+ * Returns whether a shop still runs.
+ * @throws `conflict` if so, unless the takeover is forced.
+ */
+export async function checkStopped(shop: ReplacedShop, ports: TakeoverPorts): Promise<boolean> {
+  const signs = await findSignsOfLife(shop, ports)
+  if (signs.length === 0 || ports.isForced) return signs.length > 0
+  throw new SoukError(
+    'conflict',
+    `the shop is still running: ${signs.join('; ')}. Nothing was changed.\n` +
+      'If a firewall separates this host from the others, repair that. For a rehearsal, use --copy.\n' +
+      `To replace the running shop, stop its nodes first, or add --force. ${seePage('troubles/shop-still-running')}`,
+  )
+}
+
+/** Returns why this command can't stop the old hosts, or null if it can. */
+async function findObstacle(
+  { origin }: ReplacedShop,
+  { bucket, signer }: TakeoverPorts,
+): Promise<string | null> {
+  if (signer === null) return 'without the shop’s secret (--secret-file, or the recovery file)'
+  if (bucket === null) return 'without the shop’s --backup-to'
+  const { timelines } = await listBucket(bucket)
+  const records = timelines.flatMap((timeline) => (timeline.origin === origin ? timeline.history : []))
+  const isOwn = records.length === 0 || records.some(({ key }) => isSigned(key, signer))
+  return isOwn ? null : 'with a secret that is not the shop’s'
+}
+
+/**
+ * Stops the clusters that `successor` replaces. Returns true if one was running, and the bucket must be read
+ * again, because it has that cluster's last changes now.
+ * @throws `conflict` if the shop still runs and the takeover is not forced, and then nothing was changed.
+ */
+export async function fenceShop(
+  shop: ReplacedShop,
+  successor: Pick<Timeline, 'id' | 'replaces'>,
+  ports: TakeoverPorts,
+): Promise<boolean> {
+  const { bucket, random, report, signer, sleep } = ports
+  const isRunning = await checkStopped(shop, ports)
+  let obstacle: string | null
+  try {
+    obstacle = await findObstacle(shop, ports)
+    // The record of a shop that is down is left to the new node's start. Until then, a slip can be undone.
+    if (obstacle === null && isRunning)
+      await putFencingRecord(bucket!, shop.origin, signFencingRecord(successor, signer!), random)
+  } catch (error) {
+    if (!(error instanceof SoukError)) throw error
+    obstacle = `while the backup fails (${error.message})`
+  }
+  if (obstacle !== null)
+    report(
+      `Warning: this command can’t stop old hosts ${obstacle}. One that runs may take orders, mail ` +
+        'customers, and cancel orders that it takes for unpaid. Make sure that all of them stay off.',
+    )
+  if (obstacle !== null || !isRunning) return false
+  report('The running shop was told to stop. Waiting until it has saved its last orders.')
+  let signs: string[] = []
+  for (let round = 0; round < roundsMax; round += 1) {
+    await sleep(round === 0 ? watchMs : watchMs / 2)
+    signs = await findSignsOfLife(shop, ports)
+    if (signs.length === 0) return true
+  }
+  report(`Warning: the old shop has not stopped: ${signs.join('; ')}. Its later orders are not included.`)
+  return true
+}

@@ -1,7 +1,9 @@
 /** Mutants whose bucket holds something other than a prefix of the committed log, with their scenarios. */
 
 import * as bucketContext from '../../../node/ops/backup/bucket/context.ts'
-import { attachBucket, isCopied } from '../../fixtures/buckets.ts'
+import { CartListEncoder } from '../../../node/ops/backup/bucket/differential.ts'
+import * as bucketCarts from '../../../node/ops/backup/restore/bucket-carts.ts'
+import { attachBucket, isCopied, type BucketSpec } from '../../fixtures/buckets.ts'
 import { BucketChecker } from '../checkers/bucket-checks.ts'
 import { SimBucket } from '../machines/bucket.ts'
 import { mutate } from './mutations.ts'
@@ -11,10 +13,10 @@ import { variant, type Mutant, type Scenario, type ScriptedSimulation } from './
 const shippingMs = 6_000
 
 /** Restarts the cluster with a bucket, and waits for the first full backup. */
-async function startBackups(simulation: ScriptedSimulation) {
+async function startBackups(simulation: ScriptedSimulation, settings: Partial<BucketSpec> = {}) {
   const { cluster, watch } = simulation
   const bucket = new SimBucket()
-  attachBucket(cluster, { bucket })
+  attachBucket(cluster, { bucket, ...settings })
   await simulation.cutPowerAndRestart()
   await simulation.poll('the bucket has a full backup', () => isCopied(cluster))
   simulation.client.target = simulation.primary
@@ -50,6 +52,20 @@ const outage: Scenario = {
   },
 }
 
+/** A cart is ordered and reaches a differential backup, while the segment with the order hangs. */
+const cartsAhead: Scenario = {
+  async run(simulation) {
+    const { bucket, checker } = await startBackups(simulation, { everyMs: 3_000, replayShareMax: Infinity })
+    await simulation.addToCart()
+    bucket.findFault = (_node, key) => (key.includes('/log/') ? 'hung' : null)
+    const place = await simulation.beginCheckout()
+    await simulation.finish(place('ahead'))
+    await simulation.cluster.runFor(shippingMs)
+    await checker.restore()
+    await checker.check()
+  },
+}
+
 /** Mutants that break P24. */
 export const bucketMutants: readonly Mutant[] = [
   {
@@ -66,5 +82,20 @@ export const bucketMutants: readonly Mutant[] = [
     scenario: outage,
     violation: /P24: entry \d+ is reported as copied/,
     apply: () => mutate(bucketContext, 'upload', (upload, ...values) => upload(...values).catch(() => '')),
+  },
+  {
+    name: 'a restore takes carts that are newer than its log',
+    scenario: cartsAhead,
+    violation: /P4: in the bucket .* is sold, and no order has it/,
+    apply: () =>
+      mutate(bucketCarts, 'applyDifferential', (apply, full, replayed) =>
+        apply(full, { ...replayed, index: Infinity }),
+      ),
+  },
+  {
+    name: 'a differential backup leaves out a cart',
+    scenario: cartsAhead,
+    violation: /P24: a restore has \d+ of \d+ carts/,
+    apply: () => mutate(CartListEncoder.prototype, 'add', (add, batch) => add(batch.slice(1))),
   },
 ]

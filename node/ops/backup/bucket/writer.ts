@@ -269,7 +269,9 @@ export class BucketWriter {
         progress.cartsChangedAtMs > last.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
-      isDifferential = isDifferentialEnough(own, base, { nowMs, erasedIndex, replayShareMax })
+      // The last listing may be from before a large import.
+      const current = await this.#listShop()
+      isDifferential = isDifferentialEnough(current.own, base, { nowMs, erasedIndex, replayShareMax })
     }
     await backups.catchUp()
     const isTaken = isDifferential && (await uploadDifferential(this.#context, list!))

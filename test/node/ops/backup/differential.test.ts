@@ -56,8 +56,8 @@ test('going back before an order restores the cart that was ordered', async () =
   const user = await addCart()
   await backUp()
   const before = listCarts(cluster.primary!.stores)
-  const toMs = wallStartMs + cluster.nowMs - 1_000
   await sell(cluster, email, user)
+  const toMs = cluster.primary!.stores.shop.lastChange().atMs - 1
   await backUp()
   const { stores, orders } = await restore(bucket, { toMs })
   expect({ orders, carts: listCarts(stores) }).toEqual({ orders: 0, carts: before })

@@ -23,7 +23,11 @@ const hours = 24
 const timeoutMs = 10 * minuteMs
 
 /** A shop of one tree. `setClock` sets its wall clock that far ahead of the real one. */
-type Shop = { readonly cluster: Cluster; readonly source: string[]; setClock(offsetMs: number): void }
+type Shop = {
+  readonly cluster: Cluster
+  readonly source: string[]
+  readonly setClock: (offsetMs: number) => void
+}
 
 /** Replaces the data of a new node by the large shop, with the tree's own code, which knows its tables. */
 async function fill(cluster: Cluster, side: string, orders: number): Promise<void> {

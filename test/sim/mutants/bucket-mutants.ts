@@ -56,6 +56,7 @@ const outage: Scenario = {
 const cartsAhead: Scenario = {
   async run(simulation) {
     const { bucket, checker } = await startBackups(simulation, { everyMs: 3_000, replayShareMax: Infinity })
+    await simulation.createCart(simulation.primary)
     await simulation.addToCart()
     bucket.findFault = (_node, key) => (key.includes('/log/') ? 'hung' : null)
     const place = await simulation.beginCheckout()

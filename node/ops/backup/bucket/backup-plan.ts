@@ -7,7 +7,7 @@ import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } fr
 /** The default of `replayShareMax`. */
 const defaultReplayShareMax = 0.2
 /** Estimates of what a restore spends on changes, in the bytes of a full backup that take as long. */
-const costs = { segment: 32 * 1024, logByte: 8, cartByte: 2 }
+const costs = { object: 32 * 1024, logByte: 8, cartByte: 2 }
 /** With this many before the 43,200 of the busiest day, all of that day stays within `segmentsMax`. */
 const segmentsPerFullMax = 5_000
 
@@ -40,7 +40,9 @@ export function isDifferentialEnough(
   if (Math.floor(nowMs / dayMs) !== Math.floor(full.atMs / dayMs)) return false
   const segments = own.log.filter(({ through }) => through > full.index)
   const cost =
-    costs.segment * segments.length + costs.logByte * sumBytes(segments) + costs.cartByte * sumBytes([list])
+    costs.object * (segments.length + 1) +
+    costs.logByte * sumBytes(segments) +
+    costs.cartByte * sumBytes([list])
   const fullBytes = sumBytes(own.part.filter(({ upload }) => upload === full.upload))
   return segments.length <= segmentsPerFullMax && cost <= replayShareMax * fullBytes
 }

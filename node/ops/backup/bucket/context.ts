@@ -2,6 +2,7 @@ import type { Core } from '../../../core/wiring.ts'
 import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
 import type { ImageService } from '../../../shop/images/images.ts'
 import type { ImageInventory } from '../../../shop/images/inventory.ts'
+import type { ImageMaintenance } from '../../../shop/images/maintenance.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { pause } from '../../../util/timing.ts'
@@ -26,6 +27,7 @@ export type BucketContext = Core<AccountRows> &
     readonly backupDamage: BackupDamage
     readonly images: Pick<ImageService, 'file'>
     readonly imageInventory: ImageInventory
+    readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
   }
 
 /** Returns the timeline of a node that has applied the start of its log. */

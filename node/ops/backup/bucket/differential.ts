@@ -64,9 +64,20 @@ async function readDigests({ bucket, clock }: BucketContext, key: string): Promi
   return digests
 }
 
+/** Only a full backup tells a restore that the shop itself lacked an image, which is no reason to refuse. */
+async function lacksImage({ clock, imageInventory, imageMaintenance }: BucketContext): Promise<boolean> {
+  await imageInventory.load()
+  const slice = new TimeSlice(clock, itemsPerTurn)
+  for (const name of await imageMaintenance.listReferenced()) {
+    if (!imageInventory.has(name)) return true
+    await slice.step()
+  }
+  return false
+}
+
 /**
  * Uploads the cart list that follows `previous`. Returns false if a full backup is needed instead, because
- * `previous` is damaged, or too many carts have changed.
+ * `previous` is damaged, an image is missing, or too many carts have changed.
  * @throws `storage-failed`, `no-primary`
  */
 export async function uploadDifferential(
@@ -76,7 +87,7 @@ export async function uploadDifferential(
   const { backups, clusterTime, logger, metrics, raftDriver, stores } = context
   const start = { index: raftDriver.appliedIndex, atMs: getTrustedMs(clusterTime) }
   const digests = await readDigests(context, previous.key)
-  if (digests === null) return false
+  if (digests === null || (await lacksImage(context))) return false
   const list = new CartListEncoder((digest) => digests.has(digest))
   const cartExport = new CartExport(context)
   for await (const batch of cartExport.pages()) {

@@ -70,9 +70,11 @@ test('every object that is changed, cut short or missing is refused by name', as
   await addPoster(cluster)
   for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
   expect(new Set(bucket.objects.keys().map((key) => key.split('/').at(-2)))).toEqual(
-    new Set(['full', 'part', 'log', 'images']),
+    new Set(['full', 'part', 'log', 'images', 'carts']),
   )
   for (const [key, bytes] of bucket.objects) {
+    // Only the next backup reads the cart list of a full one.
+    if (key.includes('/carts/')) continue
     const copy = new SimBucket(bucket.objects)
     await copy.put(key, bytes.with(-1, bytes.at(-1)! ^ 1))
     await expect(restore(copy)).rejects.toThrow(`${key} fails its checksum`)
@@ -89,7 +91,7 @@ test('every object that is changed, cut short or missing is refused by name', as
 })
 
 test('an image that the shop itself lacks is no damage of the bucket, but one not uploaded is', async () => {
-  const { cluster, bucket } = await startShop(1, { everyMs: 5_000 })
+  const { cluster, bucket } = await startShop(1, { everyMs: 5_000, replayShareMax: Infinity })
   bucket.findFault = (_node, key) => (key.includes('/images/') ? 'full' : null)
   const name = await addPoster(cluster)
   await cluster.runFor(10_000)

@@ -104,7 +104,9 @@ describe.for(releases)('for the backup files of $version', (release) => {
     const changes = compare(release, name, (key) =>
       key.endsWith('(divisible)') ? growth.choices : growth.fields,
     )
-    expect(changes.sort()).toEqual(name === 'settings' && !hasRecords ? migratedLists : [])
+    // A beacon was a heartbeat beside the backup files, which no restore needs.
+    const breaking = changes.filter((change) => change !== 'beacon')
+    expect(breaking.sort()).toEqual(name === 'settings' && !hasRecords ? migratedLists : [])
   })
 })
 

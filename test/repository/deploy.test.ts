@@ -103,7 +103,7 @@ test('the image has every file of the program', () => {
 })
 
 test('the service may write to the backup directory that the guide uses', () => {
-  const directory = /--backup-to (\/[\w/]+)/.exec(read('docs/operating/backup-files.md'))?.[1]
+  const directory = /--backup-to (\/[\w/]+)/.exec(read('docs/operating/backups.md'))?.[1]
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
 })
 

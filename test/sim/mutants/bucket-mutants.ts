@@ -61,6 +61,8 @@ const cartsAhead: Scenario = {
     bucket.findFault = (_node, key) => (key.includes('/log/') ? 'hung' : null)
     const place = await simulation.beginCheckout()
     await simulation.finish(place('ahead'))
+    // The next change of the cart removes what was sold.
+    await simulation.addToCart()
     await simulation.cluster.runFor(shippingMs)
     await checker.restore()
     await checker.check()

@@ -121,5 +121,7 @@ test('a shop of 70 MB takes a full backup after many segments or a large import'
     const log = Array.from({ length }, () => segment)
     return isDifferentialEnough({ ...own, part, log }, full, { nowMs: full.atMs, erasedIndex: 0 })
   }
-  expect([isEnough(273, 2_000), isEnough(1_000, 500), isEnough(1, 5e6)]).toEqual([true, false, false])
+  expect(isEnough(273, 2_000)).toBe(true)
+  expect(isEnough(1_000, 500)).toBe(false)
+  expect(isEnough(1, 5e6)).toBe(false)
 })

@@ -49,10 +49,8 @@ export class Host {
   /** Boots from a new disk, which trusts the certificates in `trusted/`, and has the files of `home/`. */
   async boot(): Promise<void> {
     const { name } = this
+    await this.#mount()
     await sh(`
-      mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root
-      mount -t overlay overlay \
-        -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work ${name}.root
       cd ${name}.root
       echo ${name} >etc/hostname
       printf '127.0.0.1 localhost\\n127.0.1.1 ${name}\\n' >etc/hosts
@@ -69,6 +67,33 @@ export class Host {
       cp -R ../trusted/. usr/local/share/ca-certificates
       TMPDIR=/tmp chroot . update-ca-certificates`)
     await this.powerOn()
+  }
+
+  /** Saves its disk for `bootSnapshot`. It is frozen only for the data, or the watchdog would fire. */
+  async takeSnapshot(snapshot: string): Promise<void> {
+    await sh(`
+      echo 1 >${this.#cgroup}/cgroup.freeze
+      until grep -q 'frozen 1' ${this.#cgroup}/cgroup.events; do sleep 0.01; done
+      cp -a ${this.name}.disk/upper/var/lib/souk ${snapshot}.data
+      echo 0 >${this.#cgroup}/cgroup.freeze
+      cp -a ${this.name}.disk/upper ${snapshot}.snapshot || true
+      rm -r ${snapshot}.snapshot/var/lib/souk
+      mv ${snapshot}.data ${snapshot}.snapshot/var/lib/souk`)
+  }
+
+  /** Boots a wiped host from a snapshot, which may be another host's. */
+  async bootSnapshot(snapshot: string): Promise<void> {
+    await sh(`mkdir ${this.name}.disk; mv ${snapshot}.snapshot ${this.name}.disk/upper`)
+    await this.#mount()
+    await this.powerOn()
+  }
+
+  async #mount(): Promise<void> {
+    const { name } = this
+    await sh(`
+      mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root
+      mount -t overlay overlay ${name}.root \
+        -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work`)
   }
 
   /** Boots from the disk that it has. */

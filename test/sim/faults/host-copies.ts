@@ -1,6 +1,6 @@
 /**
  * Snapshots, clones and mistaken takeovers, in any order. After each, the shop and its backup must have one
- * history with every confirmed order (P29). They need several clusters, so they have a run of their own.
+ * history with every confirmed order (P31). They need several clusters, so they have a run of their own.
  */
 
 import { productionLimits } from '../../../node/core/log/limits.ts'
@@ -28,11 +28,12 @@ type Snapshot = { readonly disks: readonly SerializedStores[]; readonly orderCou
 
 /** Two checks of the bucket by each side. */
 const noticeMs = 25_000
+const bootMs = 20_000
 const faultsPerRun = 3
 const owner = 'owner@sim.test'
 
 /** A shop, its bucket, and what its shoppers have been told. */
-export class CopiedShop {
+class CopiedShop {
   readonly random: SeededRandom
   readonly bucket = new SimBucket()
   readonly #scheduler = new Scheduler()
@@ -96,7 +97,7 @@ export class CopiedShop {
       await this.trade()
       await story(this)
     } catch (error) {
-      this.live.violation(`P29: ${(error as Error).message}`)
+      this.live.violation(`P31: ${(error as Error).message}`)
     }
     for (const cluster of this.#clusters) cluster.close()
     const events = this.#clusters.flatMap((one, number) => one.events.map((line) => `${line} [${number}]`))
@@ -209,6 +210,7 @@ export class CopiedShop {
     reverted.kill()
     live.heal()
     leave(third)
+    await live.runFor(bootMs)
     reverted.restore(disk)
     reverted.start()
     away.start()
@@ -273,7 +275,7 @@ export class CopiedShop {
     let isOver = false
     const ended = command.finally(() => (isOver = true))
     ended.catch(() => undefined)
-    while (!(await live.until(() => isOver, this.random.between(100, 3_000)))) {
+    while (!(await live.until(() => isOver, this.random.between(100, 2_000)))) {
       const order = await this.#trySelling(live)
       if (order !== null) this.#orders.push(order)
     }
@@ -310,6 +312,8 @@ export class CopiedShop {
       stores.close(true)
       return result
     }
+    // An idle shop is the hardest to notice.
+    if (!isForced) await live.runFor(noticeMs)
     const first = await restore()
     const fencing = fenceShop({ ...first, members: [] }, first.timeline, this.#createTakeoverPorts(isForced))
     if (!isForced) return await this.#expectRefusal(fencing)

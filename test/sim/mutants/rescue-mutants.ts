@@ -8,7 +8,7 @@ import { mutate } from './mutations.ts'
 import type { Mutant, Scenario } from './simulation.ts'
 
 /** A rescue brings its own clusters. */
-function toScenario(rescue: Rescue): Scenario {
+export function toScenario(rescue: Rescue): Scenario {
   return {
     cluster: { nodes: 1, eligible: 1 },
     async run({ cluster }) {

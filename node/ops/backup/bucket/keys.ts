@@ -237,6 +237,14 @@ export function createEmptyTimeline(id: TimelineId): StoredTimeline {
   return createTimeline(id, () => [])
 }
 
+/** Returns a timeline in which `map` has replaced the objects of each kind. */
+export function mapObjects(
+  timeline: StoredTimeline,
+  map: (objects: readonly StampedObject[]) => StampedObject[],
+): StoredTimeline {
+  return createTimeline(timeline, (kind) => map(timeline[kind]))
+}
+
 /** Returns a timeline with only some of its objects. */
 export function filterObjects(
   timeline: StoredTimeline,

@@ -178,6 +178,7 @@ export function findExpired({
     ...own.history.filter(
       ({ index }) => index < (own.history.findLast(({ isWhole }) => isWhole)?.index ?? 0),
     ),
+    ...(own.history.some(({ isWhole }) => isWhole) ? own.history.filter(({ isWhole }) => !isWhole) : []),
     ...(isEmpty && isOld(foreignEndMs) ? listObjects(foreign) : []),
   ]
   return new Set(expired.filter(({ key }) => !needed.has(key)))

@@ -2,7 +2,7 @@ import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
-import { SoukError, isSoukError } from '../../../util/errors.ts'
+import { SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import {
   nameByGeneration,
@@ -221,6 +221,8 @@ export class BucketWriter {
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, abandoned } = listing
     peers.reportAbandoned(abandoned.map(({ name }) => name))
+    if (!own.history.some(({ isWhole, key }) => isWhole && isSigned(key, signer)))
+      await this.#context.historyGuard.publish({ isLost: true }).catch(ignoreExpected)
     const complete = listCompleteBackups(own)
     const newest = complete.at(-1)
     const reach = newest === undefined ? null : findReach(own, newest)
@@ -306,7 +308,9 @@ export class BucketWriter {
         progress.cartsChangedAtMs > last.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
-      isDifferential = isDifferentialEnough(own, base, { nowMs, erasedIndex, replayShareMax })
+      // The last listing may be from before a large import.
+      const current = await this.#listShop()
+      isDifferential = isDifferentialEnough(current.own, base, { nowMs, erasedIndex, replayShareMax })
     }
     await backups.catchUp()
     const isTaken = isDifferential && (await uploadDifferential(this.#context, list!))

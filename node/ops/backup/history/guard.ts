@@ -69,7 +69,8 @@ export class HistoryGuard {
   #compared: ReadonlySet<string> | null = null
   #published: { readonly index: LogIndex; readonly done: Promise<void>; atMs: number } | null = null
   #mayRestart = true
-  #generation: string | undefined
+  /** The starts in this history's records. Null if there is no need or no place to announce another. */
+  #announcedMs: readonly number[] | null = null
   /** The monotonic time at which this node last recorded a fork. */
   forkedAtMs = -Infinity
 
@@ -95,16 +96,30 @@ export class HistoryGuard {
     if (this.#findId() !== null && !fence.isCopy()) await raftDriver.catchUp(() => this.#catchUp())
   }
 
-  /** A new primary writes its record at once, so that a clone shows before it has changed anything. */
+  /** The first primary writes its record at once, so that a clone shows before it has changed anything. */
   start(): void {
-    const { fence, log, raftDriver, stores } = this.#context
-    raftDriver.applied.on(() => {
-      const generation = stores.shop.generations().at(-1)?.id
-      if (generation === this.#generation || !log.isPrimary() || fence.isCopy()) return
-      this.#generation = generation
-      if (this.#compared !== null) void this.publish().catch(ignoreExpected)
+    this.#context.raftDriver.applied.on(() => {
+      if (this.#isUnannounced()) void this.#announce().catch(ignoreExpected)
     })
     this.#watchClock()
+  }
+
+  /** Without any record, the bucket may be another shop's. The writer checks that, and writes the first. */
+  #noteRecords(all: readonly Stored<'history'>[], own: readonly Stored<'history'>[]): void {
+    this.#announcedMs = all.length === 0 ? null : own.map(({ startedAtMs }) => startedAtMs)
+  }
+
+  #isUnannounced(): boolean {
+    return this.#announcedMs?.includes(this.#startedAtMs!) === false
+  }
+
+  async #announce(): Promise<void> {
+    const { log, raftDriver, stores } = this.#context
+    if (!this.#isUnannounced() || !log.isPrimary() || stores.shop.applied().term !== raftDriver.raft.term)
+      return
+    // After a failure, the next check finds that the record is still missing.
+    this.#announcedMs = null
+    await this.publish()
   }
 
   /**
@@ -188,6 +203,7 @@ export class HistoryGuard {
     }
     const { timeline, histories } = await withTimeout(clock, read(), patienceMs, createError)
     this.#register(timeline.history)
+    this.#noteRecords(timeline.history, timeline.history)
     this.#stepBackIfTold(histories)
     if (!histories.some((one) => this.#differs(one))) this.#compared = new Set()
     return histories
@@ -233,6 +249,7 @@ export class HistoryGuard {
       belongsTo(stores.shop.generations(), stamp) ? 'own' : 'foreign',
     )
     this.#register(own)
+    this.#noteRecords(records, own)
     const published = this.#published
     if (
       published !== null &&
@@ -245,7 +262,7 @@ export class HistoryGuard {
       await this.compare(await this.#listCluster(objects))
     if (!log.isPrimary() || this.#isRetiring) return
     // The writer reports a bucket that can't be written.
-    await Promise.all([this.publish(), replyToProbes(bucket, objects)]).catch(ignoreExpected)
+    await Promise.all([this.#announce(), replyToProbes(bucket, objects)]).catch(ignoreExpected)
   }
 
   get #isRetiring(): boolean {
@@ -257,8 +274,9 @@ export class HistoryGuard {
    * @throws `storage-failed`, or `no-primary` if a decision can't be committed.
    */
   async compare(timeline: StoredTimeline): Promise<History[]> {
-    const { backups, bucket, log } = this.#context
+    const { backups, bucket, log, stores } = this.#context
     const histories = await splitHistories(bucket, timeline)
+    this.#register(selectHistory(timeline, stores.shop.generations()).history)
     this.#stepBackIfTold(histories)
     const listForked = (): History[] => histories.filter((one) => this.#differs(one))
     if (listForked().length > 0 && !this.#isRetiring) {
@@ -354,15 +372,15 @@ export class HistoryGuard {
    * Makes sure that the bucket has the record of this history, which must precede its other objects.
    * @throws `storage-failed`
    */
-  async publish(): Promise<void> {
+  async publish({ isLost = false } = {}): Promise<void> {
     const { bucket, clock, random, signer, stores } = this.#context
     const own = this.#readOwn()
     if (own.generations.length === 0) return
-    if (this.#startedAtMs === null) throw new SoukError('storage-failed', 'the bucket can’t be listed')
+    this.#register([])
     const index = Math.max(own.generations.at(-1)!.index, stores.shop.rivals.get().index)
-    if (this.#published?.index !== index) {
+    if (this.#published?.index !== index || isLost) {
       const id = { ...this.#findId()!, writtenBy: own.generations }
-      const stem = formatStem(id, 'history', { index, startedAtMs: this.#startedAtMs })
+      const stem = formatStem(id, 'history', { index, startedAtMs: this.#startedAtMs! })
       const bytes = encodeObject([encodeBlock([own])])
       this.#published = {
         index,

@@ -264,20 +264,3 @@ test('another shop with the same URL writes nothing, and says why', async () => 
   expect(bucket.writes).toEqual(writes)
   expect(other.primary!.api.cluster.view().condition.remedy).toContain('holds another shop')
 })
-
-test('a single host started from an old copy of its disk does not mix its log into the bucket', async () => {
-  const { cluster, bucket } = await startShop(1)
-  const host = cluster.primary!
-  const copy = host.stores.serialize()
-  for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
-  const writes = [...bucket.writes]
-  host.kill()
-  host.restore(copy)
-  host.start()
-  for (let count = 0; count < 8; count += 1) {
-    await cluster.runFor(5_000)
-    await sell(cluster)
-  }
-  expect(bucket.writes).toEqual(writes)
-  expect(host.api.cluster.view().backup?.error).toContain('an old copy')
-})

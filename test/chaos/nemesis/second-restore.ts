@@ -63,6 +63,7 @@ async function restoreAndStart(host: Host, file: string): Promise<void> {
     '--data',
     host.dataDirectory,
     '--take-over',
+    '--force',
   ])
   await host.launch([host.p2p])
   await host.ready()

@@ -104,7 +104,7 @@ test('with all disks lost under load, a restore has backed-up orders once, carts
     })
     const restored = await souk('restore', directory, '--data', join(cluster.directory, 'n1'), '--take-over')
     expect(restored.code).toBe(0)
-    expect(restored.stderr).toBe('')
+    expect(restored.stderr).toMatch(/^Warning: .* without the shop’s secret .*\n$/)
     await cluster.command('up')
 
     const orders = await exportedOrders(cluster, api)

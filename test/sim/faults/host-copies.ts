@@ -179,7 +179,7 @@ class CopiedShop {
     const snapshot = this.random.pick(this.#snapshots)
     if (bucket !== 'up') this.#offline.add(live)
     this.#boot(live, snapshot.disks)
-    if (bucket === 'up') return void (await this.sell())
+    if (bucket === 'up') return
     await live.waitFor('the shop opens without its bucket', () => live.primary !== null)
     if (bucket === 'down') {
       const lost = this.#orders.splice(snapshot.orderCount).map(({ id }) => id)

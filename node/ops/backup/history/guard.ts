@@ -134,7 +134,8 @@ export class HistoryGuard {
       lastWallMs = clock.wallMs()
       if (!hasJumped || !log.isPrimary()) return
       this.#compared = null
-      for (const can of [false, true]) raftDriver.input({ kind: 'can-lead', can })
+      if (raftDriver.config.voters.length > 1) void raftDriver.transfer(null).catch(ignoreExpected)
+      else for (const can of [false, true]) raftDriver.input({ kind: 'can-lead', can })
     })
   }
 

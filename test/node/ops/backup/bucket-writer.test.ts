@@ -80,7 +80,7 @@ test('a steady stream of images is no lag while the bucket keeps up', async () =
   expect(api.cluster.view().backup?.lagMs).toBeLessThan(1_500)
 })
 
-test('an idle shop writes nothing and stays healthy, across elections and restarts', async () => {
+test('an idle shop stays healthy, and writes only the record of a restart of all its nodes', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 10_000, keep: 2 })
   await addPoster(cluster)
   await sell(cluster)
@@ -89,10 +89,13 @@ test('an idle shop writes nothing and stays healthy, across elections and restar
   const index = cluster.primary!.parts.raftDriver.appliedIndex
   await cluster.makePrimary(cluster.hosts.find((host) => host !== cluster.primary)!)
   await cluster.runFor(30_000)
+  expect(bucket.writes).toEqual(writes)
   for (const host of cluster.hosts) host.kill()
   for (const host of cluster.hosts) host.start()
   await cluster.fastForward(660_000)
-  expect(bucket.writes).toEqual(writes)
+  expect(bucket.writes.slice(writes.length).join('\n')).toMatch(
+    /^put .*\/history\/.*\ndelete .*\/history\/.*$/,
+  )
   const { condition, backup, appliedIndex } = cluster.host('n2').api.cluster.view()
   expect(condition.state).toBe('well')
   expect(backup?.lagMs).toBe(0)

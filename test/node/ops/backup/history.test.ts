@@ -103,7 +103,7 @@ test('a process that resumes a day later begins a generation', async () => {
   const { cluster } = await startShop(1)
   const { shop } = cluster.primary!.stores
   cluster.primary!.setClock(dayMs)
-  await cluster.poll('it has two generations', () => shop.generations().length === 2)
+  expect(await cluster.until(() => shop.generations().length === 2)).toBe(true)
   await sellAndCopy(cluster)
 })
 

@@ -2,6 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { DnsResolver } from './core/network/address.ts'
+import { probe } from './core/network/probe.ts'
 import { createIdentity } from './core/network/transport.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { loadCode } from './lifecycle/code.ts'
@@ -11,7 +13,7 @@ import type { GatewayFlags } from './process/flags/gateway-flags.ts'
 import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
 import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
 import { createTakeoverPorts, type TakeoverFlags } from './process/recovery/takeover-ports.ts'
-import { systemLogger, systemRandom } from './process/runtime/system.ts'
+import { systemClock, systemLogger, systemRandom } from './process/runtime/system.ts'
 import { createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
 import type { GatewayPort } from './shop/payments/port.ts'
 import { closing } from './util/closing.ts'
@@ -24,6 +26,10 @@ export async function openGateways(flags: GatewayFlags, files: readonly string[]
   const { gateways } = await loadCode(flags, files)
   const secrets = readGatewaySecrets(gateways)
   return createGatewayPorts(gateways, () => secrets, null)
+}
+
+async function isListening(p2p: string): Promise<boolean> {
+  return (await probe(p2p, new DnsResolver(systemClock()))) === 'open'
 }
 
 /**
@@ -39,7 +45,7 @@ export async function recoverNode(
     random: systemRandom(),
     logger: systemLogger({ level: 'warn', base: {} }),
     compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
-    takeover: createTakeoverPorts(flags, tryOpenBucket(flags), flags.backupTo),
+    takeover: createTakeoverPorts(flags, tryOpenBucket(flags), flags.backupTo, isListening),
     images: { has: (name) => existsSync(join(directory, name)), store: createImageWriter(directory) },
   })
 }
@@ -52,7 +58,7 @@ export function readCurrency(dataDirectory: string): string {
 
 /** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
 export function createRestorePorts() {
-  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true }
+  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true, isListening }
 }
 
 export { readReloadableConfig } from './lifecycle/config-files.ts'

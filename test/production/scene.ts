@@ -153,8 +153,9 @@ export async function orderAndBackUp(host: Host): Promise<string> {
 export async function placeOrderAt(host: Host): Promise<void> {
   const post = async (path: string, token: string, body: object) =>
     JSON.parse(
-      await host.run(`curl -fsS ${token && `-H 'Authorization: Bearer ${token}'`} -H 'Content-Type: application/json' \
-        -H 'Idempotency-Key: ${crypto.randomUUID()}' -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/${path}`),
+      await host.run(`curl -fsS ${token && `-H 'Authorization: Bearer ${token}'`} \
+        -H 'Content-Type: application/json' -H 'Idempotency-Key: ${crypto.randomUUID()}' \
+        -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/${path}`),
     ) as { token: string; hash: string }
   const { token } = await post('guests', '', {})
   const { hash } = await post('cart/items', token, { sku: 'LMP-TBL-COP-S', quantity: 1 })

@@ -207,6 +207,7 @@ export const pureFiles = [
   'shop/catalog/unit-price',
   'shop/catalog/validation',
   'shop/catalog/variant-matching',
+  'ops/backup/fork',
   'ops/certificates/schedule',
   'shop/events/delivery/deferred',
   'shop/events/delivery/queue',

@@ -1,4 +1,5 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { Generations } from '../../util/generations.ts'
 import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
@@ -7,7 +8,6 @@ import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
 import { isInEffect, type ClusterLevel, type Feature } from './feature-level.ts'
-import type { Generations } from './generations.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }

@@ -7,10 +7,10 @@
 import { z } from 'zod'
 import type { Emitter } from '../../util/emitter.ts'
 import { SoukError } from '../../util/errors.ts'
+import { generationsSchema } from '../../util/generations.ts'
 import { clusterIdSchema, incarnationIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { seePage } from '../../util/pages.ts'
-import { generationsSchema } from '../log/generations.ts'
 import { describeMove } from '../sqlite/format.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
-import { generationIdSchema } from '../../core/log/generations.ts'
 import { rpc } from '../../core/network/messages.ts'
+import { generationIdSchema } from '../../util/generations.ts'
 import { clusterIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 
 const index = z.int().min(0)

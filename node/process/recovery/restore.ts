@@ -206,12 +206,12 @@ async function restoreBucket(
 export async function restoreFrom(
   source: string,
   flags: Omit<FlagValues<typeof restoreFlags>, 'force'> & S3Flags & Destination & TakeoverFlags,
-  processPorts: ProcessPorts,
+  processPorts: ProcessPorts & Pick<TakeoverPorts, 'isListening'>,
 ): Promise<string[]> {
   const isCopy = flags.data === null || chooseCopy(flags)
   const opened = openSource(source, flags)
   const bucket = opened.kind === 'bucket' ? opened.current : isCopy ? null : tryOpenBucket(flags)
-  const takeover = isCopy ? undefined : createTakeoverPorts(flags, bucket, source)
+  const takeover = isCopy ? undefined : createTakeoverPorts(flags, bucket, source, processPorts.isListening)
   const ports = {
     ...processPorts,
     isCopy,

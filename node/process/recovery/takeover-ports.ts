@@ -2,14 +2,12 @@
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DnsResolver } from '../../core/network/address.ts'
-import { probe } from '../../core/network/probe.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
 import type { TakeoverPorts } from '../../ops/backup/history/takeover.ts'
 import { isRecoveryFile, readRecoveryFile } from '../backup/recovery-file.ts'
 import type { takeoverFlags } from '../flags/backup-flags.ts'
 import { UsageError, type FlagValues } from '../flags/command-line.ts'
-import { systemClock, systemRandom } from '../runtime/system.ts'
+import { systemRandom } from '../runtime/system.ts'
 import { Keyring } from '../secrets/keyring.ts'
 
 const shopTimeoutMs = 3_000
@@ -49,16 +47,16 @@ export function createTakeoverPorts(
   flags: TakeoverFlags,
   bucket: Bucket | null,
   source: string | null,
+  isListening: TakeoverPorts['isListening'],
 ): TakeoverPorts {
   const settings = source !== null && isRecoveryFile(source) ? readRecoveryFile(source) : {}
   const secret = settings['SOUK_SECRET_FILE'] ?? (flags.secretFile ? readSecret(flags.secretFile) : null)
   const url = settings['SOUK_PUBLIC_URL'] ?? flags.publicUrl ?? null
-  const resolver = new DnsResolver(systemClock())
   return {
     bucket,
     random: systemRandom(),
     sleep,
-    isListening: async (p2p) => (await probe(p2p, resolver)) === 'open',
+    isListening,
     askShop: async () => (url !== null && (await isServedByNode(url)) ? url : null),
     signer: secret === null ? null : new Keyring(secret),
     isForced: flags.force === true,

@@ -173,6 +173,10 @@ class CopiedShop {
     return !this.live.primary?.stores.shop.orders.get(id)
   }
 
+  #checkOrders(): void {
+    if (this.#orders.some((order) => this.#lacks(order))) throw new Error('the shop lacks a confirmed order')
+  }
+
   /** All hosts go back to a snapshot. The bucket responds at once, before the first order, or after it. */
   async bootSnapshot(bucket: 'up' | 'late' | 'down'): Promise<void> {
     const { live } = this
@@ -194,7 +198,7 @@ class CopiedShop {
     await live.poll('the shop has caught up', () => !this.#lacks(this.#orders.at(-1)!))
   }
 
-  /** One host goes back to a snapshot, and forms a majority with one that was away. Then the third returns. */
+  /** One host goes back to a snapshot, and forms a majority with one that was away. The third returns. */
   async bootOneSnapshot(): Promise<void> {
     const { live } = this
     const [reverted, away, third] = live.hosts as [Host, Host, Host]
@@ -216,12 +220,13 @@ class CopiedShop {
     away.start()
     await live.runFor(3_000)
     await this.sell()
+    this.#checkOrders()
     await this.waitForCopy()
     live.heal()
     third.start()
     await live.runFor(2 * noticeMs)
     if (reverted.isUp) return
-    // The third host knows that its carts and votes are old. All hosts are replaced, to keep their ids simple.
+    // The third host knows that its carts and votes are old. A takeover gives the run new hosts.
     await this.sell()
     await this.takeOver()
   }
@@ -243,7 +248,7 @@ class CopiedShop {
     }
     if (live.hosts.length > 1 && random.chance(0.5)) await live.makePrimary(random.pick(live.hosts))
     this.#offline.delete(clone)
-    await live.runFor(random.pick([2_500, 6_000]))
+    await live.poll('the clone has written', () => clone.up.length < clone.hosts.length || isCopied(clone))
     if (!isDeleted)
       await live.poll('the clone has stepped back', () => clone.up.length <= clone.hosts.length / 2)
     for (const host of clone.hosts) host.kill()
@@ -356,7 +361,7 @@ class CopiedShop {
       live.up.every(({ stores }) => stores.shop.orders.get(id)),
     )
     await this.waitForCopy()
-    if (this.#orders.some((order) => this.#lacks(order))) throw new Error('the shop lacks a confirmed order')
+    this.#checkOrders()
     if (this.#foreign.some((one) => !this.#lacks({ id: one })))
       throw new Error('the shop has a foreign order')
     const own = this.#orders.map((order) => order.id)

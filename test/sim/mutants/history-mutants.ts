@@ -1,11 +1,11 @@
 /** Mutants in which a snapshot, a clone or a takeover mixes or loses a history. */
 
-import * as generations from '../../../node/core/log/generations.ts'
 import * as retention from '../../../node/ops/backup/bucket/retention.ts'
 import * as catchUp from '../../../node/ops/backup/history/catch-up.ts'
 import * as histories from '../../../node/ops/backup/history/histories.ts'
 import * as signsOfLife from '../../../node/ops/backup/history/signs-of-life.ts'
 import * as takeover from '../../../node/ops/backup/history/takeover.ts'
+import * as generations from '../../../node/util/generations.ts'
 import { runHostCopies, type CopyFault } from '../faults/host-copies.ts'
 import { mutate } from './mutations.ts'
 import { toScenario } from './rescue-mutants.ts'

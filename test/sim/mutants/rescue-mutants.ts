@@ -73,7 +73,7 @@ export const rescueMutants: readonly Mutant[] = [
     apply: () =>
       mutate(retention, 'findExpired', (find, input) => {
         const replaces = Object.fromEntries(input.others.map(({ cluster }) => [cluster, Infinity]))
-        return find({ ...input, replaces })
+        return find({ ...input, replaces, abandoned: [] })
       }),
   },
 ]

@@ -1,8 +1,8 @@
 import { SoukError } from '../../../util/errors.ts'
+import { findForkIndex } from '../../../util/generations.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
 import { seePage } from '../../../util/pages.ts'
 import { overloaded } from '../../../util/timing.ts'
-import { findForkIndex } from '../../log/generations.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { MessageOf } from '../../network/messages.ts'
@@ -132,7 +132,7 @@ export class IncarnationTracker {
     throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
   }
 
-  /** A fresh clone looks like a restart, except that the original is still there. That one keeps its place. */
+  /** A fresh clone looks like a restart, except that the original is still there, and keeps its place. */
   #checkNoClone(id: MemberId, { incarnation, node }: Hello): void {
     const running = this.#connected.get(id)
     if (running === undefined || running.incarnation === incarnation) return

@@ -11,9 +11,9 @@
 
 import { createHash, hash } from 'node:crypto'
 import type { FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
-import { findGeneration, type Generations } from '../../../core/log/generations.ts'
 import type { Random } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
+import { findGeneration, type Generations } from '../../../util/generations.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import type { Bucket, ListedObject } from './port.ts'

@@ -18,8 +18,8 @@ const mergesAtOnceMax = 256
 type CartContext = Core & { readonly bucket: Bucket; readonly carts: Pick<CartService, 'mergeCopy'> }
 
 /**
- * Merges the carts of the newest backup into those of a shop's only host, if it has missed that backup. A host
- * with peers gets newer ones from them. A failure is logged, and does not keep the shop closed.
+ * Merges the carts of the newest backup into those of a shop's only host, if it has missed that backup. A
+ * host with peers gets newer ones from them. A failure is logged, and does not keep the shop closed.
  */
 export async function catchUpCarts(
   context: CartContext,

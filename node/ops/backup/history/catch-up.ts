@@ -1,12 +1,12 @@
 /** Brings a node that is starting up to the end of its bucket. See "Catching up" in README.md. */
 
 import { isDamaged } from '../../../core/log/checksums.ts'
-import { extendGenerations, findForkIndex, type Generations } from '../../../core/log/generations.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { extendChecksum, type EntryData } from '../../../core/state/entry.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { SoukError } from '../../../util/errors.ts'
+import { extendGenerations, findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { filterObjects, isSigned, type Stored } from '../bucket/keys.ts'

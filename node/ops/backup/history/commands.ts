@@ -8,7 +8,7 @@ import type { PaymentRows } from '../../../shop/payments/payments-table.ts'
 import { clusterIdSchema } from '../../../util/id-schemas.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { forkTimeline } from '../fork.ts'
-import { historiesMax, rivalSchema, type Rival } from './histories.ts'
+import { historiesMax, rivalSchema, type Rival } from './rival.ts'
 
 /** What this history has decided about others, and the index of the last decision. */
 type Decisions = { readonly index: LogIndex; readonly rivals: readonly Rival[] }

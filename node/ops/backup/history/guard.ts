@@ -1,10 +1,10 @@
 import { checkTimeoutMs } from '../../../core/cluster/timelines/fencing.ts'
-import { findForkIndex } from '../../../core/log/generations.ts'
 import { ignoreDiskFull } from '../../../core/sqlite/disk-full.ts'
 import type { Core } from '../../../core/wiring.ts'
 import type { CartService } from '../../../shop/carts/carts.ts'
 import { minuteMs } from '../../../util/durations.ts'
 import { BehindBackupError, SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
+import { findForkIndex } from '../../../util/generations.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import { seePage } from '../../../util/pages.ts'
 import { every, pause, withTimeout } from '../../../util/timing.ts'
@@ -36,8 +36,8 @@ import {
   stops,
   type History,
   type HistoryRecord,
-  type Rival,
 } from './histories.ts'
+import type { Rival } from './rival.ts'
 import { replyToProbes } from './signs-of-life.ts'
 
 /** How long a starting node waits for progress, once its bucket has responded or is known to have more. */

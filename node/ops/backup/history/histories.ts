@@ -4,10 +4,9 @@ import { z } from 'zod'
 import {
   findForkIndex,
   findGeneration,
-  generationIdSchema,
   generationsSchema,
   type Generations,
-} from '../../../core/log/generations.ts'
+} from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import {
   filterObjects,
@@ -19,15 +18,11 @@ import {
 } from '../bucket/keys.ts'
 import { decodeObject } from '../bucket/objects.ts'
 import type { Bucket } from '../bucket/port.ts'
-import { findLastChange } from '../bucket/retention.ts'
+import { findLastChange, findSpan } from '../bucket/retention.ts'
+import { historiesMax, rivalSchema, type Rival } from './rival.ts'
 
-/** The most histories of one cluster that are told apart, and that a history remembers. */
-export const historiesMax = 100
-
-/** Validates what a history has decided about another, which it names by its last generation. */
-export const rivalSchema = z.object({ id: generationIdSchema, mustStop: z.boolean() })
-/** Another history of the same cluster. It `mustStop` if it was started while this one ran. */
-export type Rival = z.infer<typeof rivalSchema>
+/** A cluster that runs stops its clone within this time. */
+const noticeMsMax = 60_000
 
 const recordSchema = z.object({
   generations: generationsSchema,
@@ -136,10 +131,17 @@ export function stops(one: HistoryRecord, other: HistoryRecord): boolean {
   return listDecisions(one, other.generations).some(({ mustStop }) => mustStop)
 }
 
+/** Returns whether a history has seen another, which was gone by then, and so could not have stopped it. */
+function hasOutlived(one: History, other: History): boolean {
+  if (listDecisions(one, other.generations).length === 0) return false
+  const { endMs } = findSpan(other)
+  return endMs < one.record!.startedAtMs || endMs + noticeMsMax < findSpan(one).endMs
+}
+
 /** Returns a negative number if `one` is the shop rather than `other`, and 0 if nothing tells. */
 function compareHistories(one: History, other: History): number {
   const rank = (own: History, rival: History): number =>
-    stops(own, rival) ? 2 : Math.min(1, listDecisions(own, rival.generations).length)
+    stops(own, rival) ? 2 : Number(hasOutlived(own, rival))
   const difference = rank(other, one) - rank(one, other)
   if (difference !== 0 || rank(one, other) > 0) return difference
   return one.record!.startedAtMs - other.record!.startedAtMs
@@ -147,7 +149,7 @@ function compareHistories(one: History, other: History): number {
 
 /**
  * Returns the history that is the shop's, or null if only an operator can tell. One that has stopped the
- * other wins, then one that has run on after seeing the other, and then the one that started first.
+ * other wins, then one that has outlived the other, and then the one that started first.
  */
 export function chooseHistory(histories: readonly History[]): History | null {
   const wins = (one: History) => histories.every((other) => other === one || compareHistories(one, other) < 0)

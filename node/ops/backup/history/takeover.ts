@@ -32,7 +32,8 @@ export async function checkStopped(shop: ReplacedShop, ports: TakeoverPorts): Pr
     'conflict',
     `the shop is still running: ${signs.join('; ')}. Nothing was changed.\n` +
       'If a firewall separates this host from the others, repair that. For a rehearsal, use --copy.\n' +
-      `To replace the running shop, stop its nodes first, or add --force. ${seePage('troubles/shop-still-running')}`,
+      'To replace the running shop, stop its nodes first, or add --force. ' +
+      seePage('troubles/shop-still-running'),
   )
 }
 

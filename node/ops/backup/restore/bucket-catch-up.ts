@@ -1,11 +1,11 @@
 /** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
 
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { findForkIndex, type Generations } from '../../../core/log/generations.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import { needsOldRules } from '../../../core/state/entry.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
+import { findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'

@@ -1,12 +1,12 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
 import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
-import { findForkIndex } from '../../../core/log/generations.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
+import { findForkIndex } from '../../../util/generations.ts'
 import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { tryParseJson } from '../../../util/json.ts'

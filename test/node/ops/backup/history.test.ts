@@ -1,9 +1,11 @@
+// @module-tag quick
+
 /** What the simulator's snapshots, clones and takeovers (`test/sim/faults/host-copies.ts`) don't check. */
 
 import { expect, test } from 'vitest'
-import { findForkIndex } from '../../../../node/core/log/generations.ts'
 import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
+import { findForkIndex } from '../../../../node/util/generations.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'
 import { seed } from '../../../harness/settings.ts'
 import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
@@ -23,9 +25,13 @@ function takeSnapshot(host: Host): () => void {
   }
 }
 
-test.for(Object.keys(copyFaults) as CopyFault[])('one history after: %s', async (fault) => {
-  expect((await runHostCopies(seed, { chosen: [fault] })).violations).toEqual([])
-})
+test.for(Object.keys(copyFaults) as CopyFault[])(
+  'one history after: %s',
+  { tags: 'scale' },
+  async (fault) => {
+    expect((await runHostCopies(seed, { chosen: [fault] })).violations).toEqual([])
+  },
+)
 
 test.for([
   ['a1 b5', 'a1 b5', Infinity],

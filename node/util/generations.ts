@@ -5,9 +5,10 @@
  */
 
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
-import type { LogIndex } from '../../util/ids.ts'
-import type { LogEntry } from '../raft/types.ts'
+import { text } from './id-schemas.ts'
+import type { LogIndex } from './ids.ts'
+
+type Entry = { readonly index: LogIndex; readonly kind: string; readonly data: string }
 
 /** The most generations that a history remembers: one election a day for five years. */
 export const generationsMax = 2_000
@@ -25,7 +26,7 @@ export const generationsSchema = z
 export type Generations = z.infer<typeof generationsSchema>
 
 /** Returns the generations after more entries. It is the same object if none of them begins one. */
-export function extendGenerations(generations: Generations, entries: readonly LogEntry[]): Generations {
+export function extendGenerations(generations: Generations, entries: readonly Entry[]): Generations {
   const first = entries.filter(({ kind, data }) => kind === 'noop' && data !== '')
   if (first.length === 0) return generations
   return [...generations, ...first.map(({ data, index }) => ({ id: data, index }))].slice(-generationsMax)

@@ -1,7 +1,7 @@
 /** Continuous backup of real processes to real S3 servers. */
 
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -291,3 +291,37 @@ test(
     })
   },
 )
+
+test('a host from a snapshot catches up, also if its backup is mounted late', async () => {
+  const directory = join(temporaryDirectory(), 'backups')
+  const snapshot = temporaryDirectory()
+  await withCluster({ nodes: 1, env: { SOUK_BACKUP_TO: directory } }, async (cluster) => {
+    const api = new ApiClient(cluster, ['n1'])
+    const data = join(cluster.directory, 'n1')
+    const restart = async (from: string, to: string): Promise<void> => {
+      await cluster.crash('n1')
+      rmSync(to, { recursive: true })
+      cpSync(from, to, { recursive: true })
+      await cluster.command('start', 'n1')
+    }
+    await api.putProduct('n1', 'lamp', 1_000)
+    await sell(cluster, api)
+    await restart(data, snapshot)
+    await sell(cluster, api)
+    await restart(snapshot, data)
+    expect(await sell(cluster, api)).toBe('S-000003')
+
+    renameSync(directory, `${directory}.unmounted`)
+    await restart(snapshot, data)
+    expect(await listNumbers(cluster, api)).toEqual(['S-000001'])
+    renameSync(`${directory}.unmounted`, directory)
+    await until(
+      'it has caught up',
+      async () => (await listNumbers(cluster, api).catch(() => [])).length === 3,
+    )
+    expect(await sell(cluster, api)).toBe('S-000004')
+
+    const refused = await souk('restore', directory, '--take-over', '--data', temporaryDirectory())
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('n1 responds at') })
+  })
+})

@@ -262,7 +262,9 @@ async function compareAfterFencing(
   }
   const replaces = mergeIndexes(backup.clusters, { [survivor.clusterId]: 0 })
   const wasRunning = await fenceShop(shop, { id: to, replaces }, ports.takeover)
-  return wasRunning ? await compare(stores, survivor, ports) : backup
+  if (!wasRunning) return backup
+  const last = await compare(stores, survivor, ports)
+  return { ...last, facts: [...last.facts, 'THE OLD HOSTS WERE TOLD TO STOP FOR GOOD'] }
 }
 
 /**

@@ -25,6 +25,10 @@ import { ApiClient } from '../api-client.ts'
 import { ApiShopper } from '../shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3'] as const
+const withoutSecret = {
+  code: 0,
+  stderr: expect.stringMatching(/^Warning: .* without the shop’s secret .*\n$/),
+}
 
 async function readBackup(cluster: TestCluster): Promise<NonNullable<ClusterView['backup']>> {
   return ((await (await fetch(cluster.url('n1', '/api/cluster'))).json()) as ClusterView).backup!
@@ -149,7 +153,7 @@ for (const kind of s3Kinds)
         for (let disasters = 0; disasters < 2; disasters += 1) {
           numbers.push(await sell(cluster, api))
           await wipe(cluster)
-          expect(await runJob('restore', env.SOUK_BACKUP_TO, data)).toMatchObject({ code: 0, stderr: '' })
+          expect(await runJob('restore', env.SOUK_BACKUP_TO, data)).toMatchObject(withoutSecret)
           await cluster.command('up')
           expect(await listNumbers(cluster, api)).toEqual(numbers.toSorted())
           expect((await fetch(cluster.url('n3', image))).status).toBe(200)
@@ -164,7 +168,7 @@ for (const kind of s3Kinds)
         expect(asked.code).toBe(3)
         expect(existsSync(data)).toBe(false)
         expect(asked.stderr.match(/(?<=^ {2})S-\d+/gm)).toEqual(numbers.slice(1))
-        expect(await restore('--to', time, '--yes')).toMatchObject({ code: 0, stderr: '' })
+        expect(await restore('--to', time, '--yes')).toMatchObject(withoutSecret)
         await cluster.command('up')
         expect(await listNumbers(cluster, api)).toEqual(numbers.slice(0, 1))
       })

@@ -1,6 +1,6 @@
 /**
  * Snapshots, clones and mistaken takeovers, in any order. After each, the shop and its backup must have one
- * history with every confirmed order (P31). They need several clusters, so they have a run of their own.
+ * history with every confirmed order (P29). They need several clusters, so they have a run of their own.
  */
 
 import { productionLimits } from '../../../node/core/log/limits.ts'
@@ -97,7 +97,7 @@ class CopiedShop {
       await this.trade()
       await story(this)
     } catch (error) {
-      this.live.violation(`P31: ${(error as Error).message}`)
+      this.live.violation(`P29: ${(error as Error).message}`)
     }
     for (const cluster of this.#clusters) cluster.close()
     const events = this.#clusters.flatMap((one, number) => one.events.map((line) => `${line} [${number}]`))

@@ -15,26 +15,26 @@ function after(...chosen: CopyFault[]): Mutant['scenario'] {
   return toScenario(async (seed) => (await runHostCopies(seed, { chosen })).violations)
 }
 
-/** Mutants that break P31. */
+/** Mutants that break P29. */
 export const historyMutants: readonly Mutant[] = [
   ...(['snapshot', 'snapshot of one host of three', 'snapshot, with a late bucket'] as const).map(
     (fault) => ({
       name: `nobody catches up after a ${fault}`,
       scenario: after(fault),
-      violation: /P31: (.* was given twice|the shop lacks a confirmed order|.* has caught up)/,
+      violation: /P29: (.* was given twice|the shop lacks a confirmed order|.* has caught up)/,
       apply: () => mutate(catchUp, 'planCatchUp', () => null),
     }),
   ),
   {
     name: 'terms have no generation',
     scenario: after('deleted clone'),
-    violation: /P31: /,
+    violation: /P29: /,
     apply: () => mutate(generations, 'extendGenerations', () => []),
   },
   {
     name: 'a restore takes the history that has started last',
     scenario: after('deleted clone'),
-    violation: /P31: a restore has other orders/,
+    violation: /P29: a restore has other orders/,
     apply: () =>
       mutate(
         histories,
@@ -45,13 +45,13 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'a clone ignores the original',
     scenario: after('forgotten clone'),
-    violation: /P31: .* the clone has stepped back/,
+    violation: /P29: .* the clone has stepped back/,
     apply: () => mutate(histories, 'stops', () => false),
   },
   {
     name: 'retention deletes the other history',
     scenario: after('snapshot, without the bucket'),
-    violation: /P31: the last copy of an order was deleted/,
+    violation: /P29: the last copy of an order was deleted/,
     apply: () =>
       mutate(retention, 'findExpired', (find, input) =>
         find(input).union(new Set([...input.foreign!.log, ...input.foreign!.full])),
@@ -60,13 +60,13 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'an idle primary gives no sign of life',
     scenario: after('mistaken takeover'),
-    violation: /P31: a running shop was replaced/,
+    violation: /P29: a running shop was replaced/,
     apply: () => mutate(signsOfLife, 'replyToProbes', async () => undefined),
   },
   {
     name: 'a takeover reads the bucket before it fences',
     scenario: after('forced takeover'),
-    violation: /P31: the shop lacks a confirmed order/,
+    violation: /P29: the shop lacks a confirmed order/,
     apply: () => mutate(takeover, 'fenceShop', (fence, ...values) => fence(...values).then(() => false)),
   },
 ]

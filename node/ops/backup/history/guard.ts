@@ -69,6 +69,8 @@ export class HistoryGuard {
   #compared: ReadonlySet<string> | null = null
   #published: { readonly index: LogIndex; readonly done: Promise<void>; atMs: number } | null = null
   #mayRestart = true
+  /** Whether the last comparison has left a decision open for lack of a primary. */
+  #isUndecided = false
   /** The starts in this history's records. Null if there is no need or no place to announce another. */
   #announcedMs: readonly number[] | null = null
   /** The monotonic time at which this node last recorded a fork. */
@@ -259,7 +261,8 @@ export class HistoryGuard {
     )
       this.#published = null
     const isRejected = log.primary() === null && transport.refusals().size > 0 && foreign.length > 0
-    if (isRejected || this.#compared === null || foreign.some(({ key }) => !this.#compared?.has(key)))
+    const isDue = isRejected || (this.#isUndecided && log.primary() !== null)
+    if (isDue || this.#compared === null || foreign.some(({ key }) => !this.#compared?.has(key)))
       await this.compare(await this.#listCluster(objects))
     if (!log.isPrimary() || this.#isRetiring) return
     // The writer reports a bucket that can't be written.
@@ -280,17 +283,16 @@ export class HistoryGuard {
     this.#register(selectHistory(timeline, stores.shop.generations()).history)
     this.#stepBackIfTold(histories)
     const listForked = (): History[] => histories.filter((one) => this.#differs(one))
-    if (listForked().length > 0 && !this.#isRetiring) {
-      const hasPrimary = log.primary() !== null
+    const hasPrimary = log.primary() !== null
+    const differs = listForked().length > 0
+    if (differs && !this.#isRetiring) {
       // A node that lags can't tell another history from the continuation of its own.
       if (hasPrimary) await backups.catchUp()
       this.#restartIfBehind(histories)
-      if (!hasPrimary) {
-        this.#resumeShipping(timeline)
-        return histories
-      }
-      for (const history of listForked()) if (!this.#isRetiring) await this.#decide(history)
+      if (!hasPrimary) this.#resumeShipping(timeline)
+      else for (const history of listForked()) if (!this.#isRetiring) await this.#decide(history)
     }
+    this.#isUndecided = differs && !hasPrimary
     this.#compared = new Set(timeline.history.map(({ key }) => key))
     return histories
   }

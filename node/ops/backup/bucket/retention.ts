@@ -60,6 +60,8 @@ export function findSpan({ full, part, log }: StoredTimeline): { startMs: number
     span.startMs = Math.min(span.startMs, atMs)
     span.endMs = Math.max(span.endMs, atMs)
   }
+  // Just after a start, a backup is dated by a calendar that has not caught up with the clocks yet.
+  for (const { changedAtMs } of full) span.endMs = Math.max(span.endMs, changedAtMs)
   return span
 }
 

@@ -7,6 +7,7 @@
 import { z } from 'zod'
 import type { Emitter } from '../../util/emitter.ts'
 import { SoukError } from '../../util/errors.ts'
+import { generationsSchema } from '../../util/generations.ts'
 import { clusterIdSchema, incarnationIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { seePage } from '../../util/pages.ts'
@@ -77,6 +78,8 @@ export const helloSchema = z.object({
    * copy.
    */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
+  /** The sender's last applied entry, and its latest generations. */
+  history: z.object({ index, generations: generationsSchema }).optional(),
   /** The record of the sender's cluster, or the one that has just stopped the sender. */
   fencing: fencingRecordSchema.optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */

@@ -3,6 +3,7 @@ import type { Absence } from '../../core/cluster/failure-detector.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
 import { formatDuration } from '../../util/durations.ts'
+import { generationIdSchema } from '../../util/generations.ts'
 import { seePage } from '../../util/pages.ts'
 import type { BucketStatus } from '../backup/bucket/status.ts'
 import type { Damage } from '../backup/messages.ts'
@@ -34,6 +35,7 @@ export type HealthIssue = {
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
     | 'backup-abandoned'
+    | 'two-histories'
     | 'failed-command'
     | 'wrong-clock'
     | 'backup-behind'
@@ -434,6 +436,14 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
 
 function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
   const { clusters = [], files = [] } = abandoned ?? {}
+  const history = clusters.find((name) => generationIdSchema.safeParse(name).success)
+  if (history !== undefined)
+    return {
+      kind: 'two-histories',
+      nodes: [],
+      sentence: `The backup has a second history of this shop, ${history}, after a snapshot or a clone.`,
+      remedy: `Both are kept. To list the orders that this shop lacks, run souk backup discard ${history}.`,
+    }
   const names = [...clusters.map((cluster) => `cluster ${cluster}`), ...files]
   if (names.length === 0) return null
   const inspect = clusters.length > 0 ? `souk backup discard ${clusters[0]}` : `souk restore ${files[0]}`

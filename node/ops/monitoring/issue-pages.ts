@@ -23,6 +23,7 @@ export const issuePages = {
   'second-shop': 'troubles/two-shops',
   'wrong-clock': 'troubles/clock-jump',
   'backup-abandoned': 'troubles/other-backups',
+  'two-histories': 'troubles/two-histories',
   'backup-behind': 'troubles/backup-failing',
   'backup-unshared': 'troubles/backup-failing',
   'backup-damaged': 'troubles/backup-damaged',

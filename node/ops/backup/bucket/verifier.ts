@@ -4,7 +4,14 @@ import { TimeSlice } from '../../../util/timing.ts'
 import { getCheckIntervalMs } from '../damage.ts'
 import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
-import { matchesKey, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
+import {
+  mapObjects,
+  matchesKey,
+  type Stored,
+  type StoredImage,
+  type StoredObject,
+  type StoredTimeline,
+} from './keys.ts'
 import { findReach, listBackups, listCompleteBackups } from './retention.ts'
 
 const mebibyte = 1024 * 1024
@@ -114,15 +121,7 @@ export class BucketVerifier {
         listed.add(object.key)
         return { ...object, isWhole: false }
       })
-    const { full, part, log, erased, carts } = listing.own
-    const own = {
-      ...listing.own,
-      full: mark(full),
-      part: mark(part),
-      log: mark(log),
-      erased: mark(erased),
-      carts: mark(carts),
-    }
+    const own = mapObjects(listing.own, mark)
     const images = mark(listing.images)
     this.#damagedKeys = listed
     return { ...listing, own, images }
@@ -178,6 +177,7 @@ export class BucketVerifier {
     )
     const list = newest && findCartList(own, newest)
     await add(own.carts, (one) => (one === list ? 'newest' : 'older'))
+    await add(own.history, () => 'newest')
     await add(images, () => 'images')
     this.#checkedAtMs = checkedAtMs
     return groups

@@ -13,6 +13,9 @@ type Entry = { readonly index: LogIndex; readonly kind: string; readonly data: s
 /** The most generations that a history remembers: one election a day for five years. */
 export const generationsMax = 2_000
 
+/** Stands for the terms of 1.0.0-rc.2, which have no id. Without it, a fork among them would not show. */
+const unnamedGeneration = { id: '0'.repeat(16), index: 0 }
+
 /** Validates the id of a generation, which is the data of its term's no-op entry. */
 export const generationIdSchema = text().regex(/^[0-9a-f]{16}$/)
 
@@ -29,7 +32,9 @@ export type Generations = z.infer<typeof generationsSchema>
 export function extendGenerations(generations: Generations, entries: readonly Entry[]): Generations {
   const first = entries.filter(({ kind, data }) => kind === 'noop' && data !== '')
   if (first.length === 0) return generations
-  return [...generations, ...first.map(({ data, index }) => ({ id: data, index }))].slice(-generationsMax)
+  const isUpgrade = generations.length === 0 && first[0]!.index > 1
+  const earlier = isUpgrade ? [unnamedGeneration] : generations
+  return [...earlier, ...first.map(({ data, index }) => ({ id: data, index }))].slice(-generationsMax)
 }
 
 /** Returns the id of the generation that has written an index, or null if it is older than all. */

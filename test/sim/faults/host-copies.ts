@@ -232,7 +232,7 @@ class CopiedShop {
   }
 
   /** Clones of all hosts take test orders, and are deleted or forgotten. */
-  async bootClone({ orders = 3, isDeleted = true, isOffline = false }): Promise<void> {
+  async bootClone({ orders = 3, isDeleted = true, isOffline = false, hasRestart = false }): Promise<void> {
     const { live, random } = this
     if (random.chance(0.5)) this.takeSnapshot()
     const clone = this.#createCluster(live.hosts.length)
@@ -245,6 +245,13 @@ class CopiedShop {
       const order = await this.#trySelling(clone)
       if (order !== null) this.#foreign.push(order.id)
       if (random.chance(0.5)) await this.sell()
+    }
+    if (hasRestart) {
+      await this.sell()
+      await live.runFor(bootMs)
+      for (const host of live.hosts) this.#restart(host)
+      await this.sell()
+      await this.waitForCopy()
     }
     if (live.hosts.length > 1 && random.chance(0.5)) await live.makePrimary(random.pick(live.hosts))
     this.#offline.delete(clone)
@@ -387,6 +394,8 @@ export const copyFaults = {
   'forgotten clone': (shop) => shop.bootClone({ orders: shop.random.below(3), isDeleted: false }),
   'clone without the bucket': (shop) =>
     shop.bootClone({ orders: shop.random.below(3), isDeleted: shop.random.chance(0.5), isOffline: true }),
+  'clone without the bucket, while the shop restarts': (shop) =>
+    shop.bootClone({ orders: shop.random.below(3), isDeleted: false, isOffline: true, hasRestart: true }),
   'mistaken takeover': (shop) => shop.takeOver({ isForced: false }),
   'forced takeover': (shop) => shop.takeOver(),
   'mistaken recovery of one of three': (shop) => shop.recoverCutOff({ isForced: false }),

@@ -52,16 +52,20 @@ export function encodeObject(blocks: readonly Uint8Array[]): Buffer {
 }
 
 /**
- * Yields the items of an object that matches its checksum.
+ * Yields the items of an object that matches its checksum. No block may unpack to more than `sizeBytesMax`.
  * @throws `invalid-request` if it has another format.
  */
-export function* decodeObject<Item>(object: Uint8Array, schema: z.ZodType<Item>): Generator<Item> {
+export function* decodeObject<Item>(
+  object: Uint8Array,
+  schema: z.ZodType<Item>,
+  sizeBytesMax = blockSizeBytesMax,
+): Generator<Item> {
   const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
   checkBackupVersion(bytes.readUInt8())
   for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthSizeBytes
     offset = start + bytes.readUInt32BE(offset)
-    const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: blockSizeBytesMax })
+    const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: sizeBytesMax })
     for (const item of JSON.parse(json.toString()) as unknown[]) yield schema.parse(item)
   }
 }

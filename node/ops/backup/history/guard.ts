@@ -4,7 +4,7 @@ import type { Core } from '../../../core/wiring.ts'
 import type { CartService } from '../../../shop/carts/carts.ts'
 import { minuteMs } from '../../../util/durations.ts'
 import { BehindBackupError, SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
-import { findForkIndex } from '../../../util/generations.ts'
+import { findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import { seePage } from '../../../util/pages.ts'
 import { every, pause, withTimeout } from '../../../util/timing.ts'
@@ -112,7 +112,7 @@ export class HistoryGuard {
   }
 
   #isUnannounced(): boolean {
-    return this.#announcedMs?.includes(this.#startedAtMs!) === false
+    return this.#startedAtMs !== null && this.#announcedMs?.includes(this.#startedAtMs) === false
   }
 
   async #announce(): Promise<void> {
@@ -251,7 +251,8 @@ export class HistoryGuard {
     const { own = [], foreign = [] } = Object.groupBy(records, ({ stamp }) =>
       belongsTo(stores.shop.generations(), stamp) ? 'own' : 'foreign',
     )
-    this.#register(own)
+    // With other histories, `compare` dates this start.
+    if (foreign.length === 0) this.#register(own)
     this.#noteRecords(records, own)
     const published = this.#published
     if (
@@ -280,7 +281,10 @@ export class HistoryGuard {
   async compare(timeline: StoredTimeline): Promise<History[]> {
     const { backups, bucket, log, stores } = this.#context
     const histories = await splitHistories(bucket, timeline)
-    this.#register(selectHistory(timeline, stores.shop.generations()).history)
+    const generations = stores.shop.generations()
+    // An original keeps its place if it has restarted while its clone could not reach the bucket.
+    const originals = histories.filter((one) => isBranchOf(generations, one.generations))
+    this.#register([selectHistory(timeline, generations), ...originals].flatMap(({ history }) => history))
     this.#stepBackIfTold(histories)
     const listForked = (): History[] => histories.filter((one) => this.#differs(one))
     const hasPrimary = log.primary() !== null
@@ -402,12 +406,14 @@ export class HistoryGuard {
   }
 }
 
+/** Returns whether a history has left a generation that `other` has continued, as only a copy can. */
+function isBranchOf(own: Generations, other: Generations): boolean {
+  const index = findForkIndex(own, other) + 1
+  return own.some((one) => one.index === index) && !other.some((one) => one.index === index)
+}
+
 /** Like `hasOwnChanges`, but whoever has only the bucket's key can't make it true. */
-function hasSignedChanges(
-  history: History,
-  other: HistoryRecord['generations'],
-  signer: Core['signer'],
-): boolean {
+function hasSignedChanges(history: History, other: Generations, signer: Core['signer']): boolean {
   const forkIndex = findForkIndex(history.generations, other)
   const isForeign = ({ key, stamp }: Stored<'log'> | Stored<'full'>): boolean =>
     !belongsTo(other, stamp) && isSigned(key, signer)

@@ -12,6 +12,7 @@ import {
   filterObjects,
   listObjects,
   matchesKey,
+  readSizeBytes,
   type Stamp,
   type Stored,
   type StoredTimeline,
@@ -23,6 +24,8 @@ import { historiesMax, rivalSchema, type Rival } from './rival.ts'
 
 /** A cluster that runs stops its clone within this time. */
 const noticeMsMax = 60_000
+/** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */
+const recordSizeBytesMax = 128 * 1024
 
 const recordSchema = z.object({
   generations: generationsSchema,
@@ -63,10 +66,10 @@ async function readRecord(
   bucket: Bucket,
   { key, isWhole }: Stored<'history'>,
 ): Promise<HistoryRecord | null> {
-  const bytes = isWhole ? await bucket.get(key) : null
+  const bytes = isWhole && readSizeBytes(key) <= recordSizeBytesMax ? await bucket.get(key) : null
   if (bytes === null || !matchesKey(key, bytes)) return null
   try {
-    return decodeObject(bytes, recordSchema).next().value as HistoryRecord
+    return decodeObject(bytes, recordSchema, recordSizeBytesMax).next().value as HistoryRecord
   } catch {
     // Its checksum is right, so somebody has planted it.
     return null

@@ -3,9 +3,12 @@
 /** What the simulator's snapshots, clones and takeovers (`test/sim/faults/host-copies.ts`) don't check. */
 
 import { expect, test } from 'vitest'
+import { createKey, formatStem, listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
+import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
 import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
-import { findForkIndex } from '../../../../node/util/generations.ts'
+import { extendGenerations, findForkIndex } from '../../../../node/util/generations.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'
 import { seed } from '../../../harness/settings.ts'
 import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
@@ -43,6 +46,24 @@ test.for([
   const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
   expect(findForkIndex(parse(one), parse(other))).toBe(index)
   expect(findForkIndex(parse(other), parse(one))).toBe(index)
+})
+
+test('two upgrades of a log without generations fork at the earlier one', () => {
+  const upgrade = (index: number, data: string) => extendGenerations([], [{ index, kind: 'noop', data }])
+  expect(findForkIndex(upgrade(50, 'a'), upgrade(90, 'b'))).toBe(49)
+})
+
+test('a planted record that unpacks to more than any real one is not parsed', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const list = async () => (await listBucket(bucket)).timelines[0]!
+  const generations = [{ id: 'f'.repeat(16), index: 0 }]
+  const stem = formatStem({ ...(await list()), writtenBy: generations }, 'history', {
+    index: 9,
+    startedAtMs: 0,
+  })
+  const bytes = encodeObject([encodeBlock([{ generations, rivals: [], padding: ' '.repeat(1e6) }])])
+  await bucket.put(createKey(stem, bytes, cluster.random), bytes)
+  expect(await splitHistories(bucket, await list())).toHaveLength(1)
 })
 
 test.for([1, 24])('a snapshot gets images, carts and erasures back, if %d backups are kept', async (keep) => {

@@ -104,7 +104,7 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   const name = timeline.cluster
   if (tips.length === 0) return [{ ...timeline, name, generations: [], rivals: [], record: null }]
   // If a record was deleted, only the running checksum can tell whom its objects continue.
-  const known = new Set(tips.flatMap(({ generations }) => generations.map(({ id }) => id)))
+  const known = new Set(tips.flatMap((tip) => [...tip.generations, ...tip.rivals].map(({ id }) => id)))
   const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }

@@ -15,7 +15,7 @@ import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/h
 import type { Host } from '../../../sim/machines/host.ts'
 import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
-import { addPoster, listKeys, sell, sellAndCopy, startShop } from './bucket-shop.ts'
+import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 /** Returns the function that boots the host from its present disk. */
 function takeSnapshot(host: Host): () => void {
@@ -113,6 +113,25 @@ test('a damaged segment does not keep the shop closed, and no number is given ag
   expect(host.starts).toBe(2)
   expect(host.stores.shop.orders.review.list(9)).toEqual([kept.id])
   expect((await sell(cluster)).number).not.toBe(lost.number)
+})
+
+test('a known history that has lost its record forks nothing, and stays out of a restore', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const boot = takeSnapshot(host)
+  boot()
+  await sellAndCopy(cluster)
+  const records = listKeys(bucket, 'history')
+  bucket.findFault = () => 'down'
+  boot()
+  await sell(cluster)
+  bucket.findFault = () => null
+  await cluster.poll('it has recorded the fork', () => host.stores.shop.rivals.get().index > 0)
+  await sellAndCopy(cluster)
+  for (const key of records) await bucket.delete(key)
+  await cluster.runFor(15_000)
+  expect(host.stores.shop.rivals.get().rivals).toHaveLength(1)
+  expect((await restore(bucket)).orders).toBe(2)
 })
 
 test('jobs wait for a bucket that is down at the start, but not for good', async () => {

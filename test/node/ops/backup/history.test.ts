@@ -3,16 +3,19 @@
 /** What the simulator's snapshots, clones and takeovers (`test/sim/faults/host-copies.ts`) don't check. */
 
 import { expect, test } from 'vitest'
+import { createKey, formatStem, listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
+import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
 import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
-import { findForkIndex } from '../../../../node/util/generations.ts'
+import { extendGenerations, findForkIndex } from '../../../../node/util/generations.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'
 import { seed } from '../../../harness/settings.ts'
 import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
-import { addPoster, listKeys, sell, sellAndCopy, startShop } from './bucket-shop.ts'
+import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
 
 /** Returns the function that boots the host from its present disk. */
 function takeSnapshot(host: Host): () => void {
@@ -43,6 +46,24 @@ test.for([
   const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
   expect(findForkIndex(parse(one), parse(other))).toBe(index)
   expect(findForkIndex(parse(other), parse(one))).toBe(index)
+})
+
+test('two upgrades of a log without generations fork at the earlier one', () => {
+  const upgrade = (index: number, data: string) => extendGenerations([], [{ index, kind: 'noop', data }])
+  expect(findForkIndex(upgrade(50, 'a'), upgrade(90, 'b'))).toBe(49)
+})
+
+test('a planted record that unpacks to more than any real one is not parsed', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const list = async () => (await listBucket(bucket)).timelines[0]!
+  const generations = [{ id: 'f'.repeat(16), index: 0 }]
+  const stem = formatStem({ ...(await list()), writtenBy: generations }, 'history', {
+    index: 9,
+    startedAtMs: 0,
+  })
+  const bytes = encodeObject([encodeBlock([{ generations, rivals: [], padding: ' '.repeat(1e6) }])])
+  await bucket.put(createKey(stem, bytes, cluster.random), bytes)
+  expect(await splitHistories(bucket, await list())).toHaveLength(1)
 })
 
 test.for([1, 24])('a snapshot gets images, carts and erasures back, if %d backups are kept', async (keep) => {
@@ -92,6 +113,25 @@ test('a damaged segment does not keep the shop closed, and no number is given ag
   expect(host.starts).toBe(2)
   expect(host.stores.shop.orders.review.list(9)).toEqual([kept.id])
   expect((await sell(cluster)).number).not.toBe(lost.number)
+})
+
+test('a known history that has lost its record forks nothing, and stays out of a restore', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const boot = takeSnapshot(host)
+  boot()
+  await sellAndCopy(cluster)
+  const records = listKeys(bucket, 'history')
+  bucket.findFault = () => 'down'
+  boot()
+  await sell(cluster)
+  bucket.findFault = () => null
+  await cluster.poll('it has recorded the fork', () => host.stores.shop.rivals.get().index > 0)
+  await sellAndCopy(cluster)
+  for (const key of records) await bucket.delete(key)
+  await cluster.runFor(15_000)
+  expect(host.stores.shop.rivals.get().rivals).toHaveLength(1)
+  expect((await restore(bucket)).orders).toBe(2)
 })
 
 test('jobs wait for a bucket that is down at the start, but not for good', async () => {

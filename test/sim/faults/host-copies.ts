@@ -237,9 +237,7 @@ class CopiedShop {
     if (random.chance(0.5)) this.takeSnapshot()
     const clone = this.#createCluster(live.hosts.length)
     if (isOffline) this.#offline.add(clone)
-    else if (random.chance(0.3)) for (const host of clone.hosts) host.setClock(-dayMs)
-    // Longer than the clocks differ, because without the bucket only they tell who has started first.
-    await live.runFor(isOffline ? 10_000 : 0)
+    if (random.chance(0.3)) for (const host of clone.hosts) host.setClock(-dayMs)
     this.#boot(clone, random.pick(this.#snapshots).disks)
     for (let count = 0; count < orders; count += 1) {
       const order = await this.#trySelling(clone)
@@ -247,7 +245,6 @@ class CopiedShop {
       if (random.chance(0.5)) await this.sell()
     }
     if (hasRestart) {
-      await this.sell()
       await live.runFor(bootMs)
       for (const host of live.hosts) this.#restart(host)
       await this.sell()

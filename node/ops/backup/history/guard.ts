@@ -13,6 +13,7 @@ import { FencingExchange } from '../bucket/fencing.ts'
 import {
   createEmptyTimeline,
   createKey,
+  filterObjects,
   formatClusterPrefix,
   formatStem,
   isSigned,
@@ -194,14 +195,14 @@ export class HistoryGuard {
     return addedIndex
   }
 
-  /** Returns the histories of this cluster, if the bucket responds within `timeoutMs`. */
+  /** Returns the signed histories of this cluster, if the bucket responds within `timeoutMs`. */
   async #inspect(timeoutMs: number): Promise<History[]> {
-    const { bucket, clock } = this.#context
+    const { bucket, clock, signer } = this.#context
     const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
     const objects = await withTimeout(clock, this.#fencing.check(), timeoutMs, createError)
     if (clock.isStopped) return []
     const read = async () => {
-      const timeline = await this.#listCluster(objects)
+      const timeline = filterObjects(await this.#listCluster(objects), ({ key }) => isSigned(key, signer))
       return { timeline, histories: await splitHistories(bucket, timeline) }
     }
     const { timeline, histories } = await withTimeout(clock, read(), patienceMs, createError)
@@ -251,8 +252,7 @@ export class HistoryGuard {
     const { own = [], foreign = [] } = Object.groupBy(records, ({ stamp }) =>
       belongsTo(stores.shop.generations(), stamp) ? 'own' : 'foreign',
     )
-    // With other histories, `compare` dates this start.
-    if (foreign.length === 0) this.#register(own)
+    this.#register(records)
     this.#noteRecords(records, own)
     const published = this.#published
     if (
@@ -279,12 +279,9 @@ export class HistoryGuard {
    * @throws `storage-failed`, or `no-primary` if a decision can't be committed.
    */
   async compare(timeline: StoredTimeline): Promise<History[]> {
-    const { backups, bucket, log, stores } = this.#context
+    const { backups, bucket, log } = this.#context
     const histories = await splitHistories(bucket, timeline)
-    const generations = stores.shop.generations()
-    // An original keeps its place if it has restarted while its clone could not reach the bucket.
-    const originals = histories.filter((one) => isBranchOf(generations, one.generations))
-    this.#register([selectHistory(timeline, generations), ...originals].flatMap(({ history }) => history))
+    this.#register(timeline.history)
     this.#stepBackIfTold(histories)
     const listForked = (): History[] => histories.filter((one) => this.#differs(one))
     const hasPrimary = log.primary() !== null
@@ -404,12 +401,6 @@ export class HistoryGuard {
       throw error
     }
   }
-}
-
-/** Returns whether a history has left a generation that `other` has continued, as only a copy can. */
-function isBranchOf(own: Generations, other: Generations): boolean {
-  const index = findForkIndex(own, other) + 1
-  return own.some((one) => one.index === index) && !other.some((one) => one.index === index)
 }
 
 /** Like `hasOwnChanges`, but whoever has only the bucket's key can't make it true. */

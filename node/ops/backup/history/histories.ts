@@ -86,9 +86,11 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
     if (stamp !== null && stamp.index >= (ends.get(stamp.generation)?.index ?? 0))
       ends.set(stamp.generation, stamp)
   const tips: (HistoryRecord & { record: Stored<'history'> })[] = []
+  let downloads = 0
   for (const record of timeline.history.toReversed()) {
     const end = record.stamp && ends.get(record.stamp.generation)!
-    if (tips.length === historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
+    if (downloads === historiesMax || tips.some(({ generations }) => belongsTo(generations, end))) continue
+    downloads += 1
     const content = await readRecord(bucket, record)
     if (content?.generations.length) tips.push({ ...content, record })
   }

@@ -35,6 +35,7 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
   return {
     ...services,
     metrics: parts.metrics,
+    troubles: parts.troubles,
     /** Hashes passwords, within the same limits as those of accounts. */
     hasher: parts.hasher,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },

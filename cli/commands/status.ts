@@ -1,3 +1,4 @@
+import { isTroubleKind, troubleKinds } from '../../node/util/trouble-kinds.ts'
 import type { ClusterView, MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { formatDuration } from '../../node/util/durations.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
@@ -68,8 +69,7 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
  * its cause. Neither must a faulty extension. Settings differ until a rolling restart has ended.
  */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  const past = ['failed-command', 'backup-repaired', 'backup-abandoned', 'alias', 'settings-differ']
-  return condition.troubles.filter(({ kind }) => !past.includes(kind) && !kind.startsWith('extension-'))
+  return condition.troubles.filter(({ kind }) => !isTroubleKind(kind) || !troubleKinds[kind].allowsRestart)
 }
 
 function hasOnlyUnavailableData(view: ClusterView): boolean {
@@ -91,10 +91,11 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
     // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data
     // back.
     if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
-    return view?.condition.sentence ?? `no node responds at ${url}`
+    return view === null ? `no node responds at ${url}` : (listOngoing(view)[0] ?? view.condition).sentence
   }, timeoutMs)
   if (blocker !== null || view === null) throw new CliError(`the cluster is not healthy yet: ${blocker}`)
-  if (hasOnlyUnavailableData(view)) throw new CliError(`${view.condition.sentence} ${view.condition.remedy}`)
+  const [left] = listOngoing(view)
+  if (left !== undefined) throw new CliError(`${left.sentence} ${left.remedy}`)
   return view
 }
 

@@ -2,6 +2,7 @@
  * Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction.
  */
 
+import { TroubleRegistry } from '../util/troubles.ts'
 import type { Environment } from '../util/environment.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
@@ -94,6 +95,7 @@ function wireLog(options: Options) {
     logReaders,
     raftDriver,
     readiness,
+    troubles: new TroubleRegistry(),
     catalogHooks: new CatalogHooks(),
   }
 }

@@ -1,5 +1,6 @@
 /** Gives a node the production implementation of each of its ports. The simulator substitutes its own. */
 
+import { ServiceClocks } from '../process/network/service-clocks.ts'
 import type { HttpApp } from '../../http/app.ts'
 import { currentActor } from '../../http/core/auth/actor.ts'
 import { currentTrace } from '../../http/core/server/trace.ts'
@@ -51,6 +52,7 @@ export function createNode(
 ): SoukNode {
   const { flags, reloadable, keyring, logger, clock, random, dns, gateways } = context
   const toPrivate = flags.webhooksToPrivateAddresses
+  const serviceClocks = new ServiceClocks(clock)
   const node: SoukNode = new SoukNode({
     nodeConfig: context.ownAddress.nodeConfig,
     release: context.version,
@@ -64,6 +66,7 @@ export function createNode(
     logger,
     loadPercent: startLoadMeter(clock),
     diskSpace: () => readDiskSpace(flags.dataDirectory),
+    readServiceLeadsMs: () => serviceClocks.readLeadsMs(),
     post: createHttpPoster({ toPrivate }),
     checkUrl: createUrlCheck({ toPrivate }),
     download: createDownloader({ toPrivate, sizeBytesMax: imageUploadSizeBytesMax }),

@@ -1,5 +1,7 @@
 /** Responds to signals, and to errors that nothing has caught. */
 
+import { withValues } from '../util/message.ts'
+import type { Trouble } from '../util/troubles.ts'
 import { isatty } from 'node:tty'
 import { findCulprit } from '../../http/ops/extensions/scope.ts'
 import { UsageError } from '../process/flags/command-line.ts'
@@ -21,9 +23,12 @@ export function handleSignals(parts: ProcessParts, shutdown: Shutdown): void {
   process.on('SIGTERM', () => void shutdown.begin('SIGTERM'))
   process.on('SIGINT', () => void shutdown.begin('SIGINT'))
   const hadTerminal = hasTerminal()
+  let hasReloadFailed = false
+  const { self, troubles } = parts.node.api
+  troubles.addLocal(() => (hasReloadFailed ? [describeFailedReload(self.node)] : []))
   process.on('SIGHUP', () => {
     if (hadTerminal && !hasTerminal()) void shutdown.begin('SIGHUP')
-    else reload(parts)
+    else hasReloadFailed = !reload(parts)
   })
   process.on('uncaughtException', (error) => onUnhandled(parts, error, 'an unexpected error'))
   process.on('unhandledRejection', (error) => onUnhandled(parts, error, 'an unexpected rejection'))
@@ -37,8 +42,17 @@ function onUnhandled(parts: ProcessParts, error: unknown, what: string): void {
   else parts.node.api.extensions.reportFailure(culprit, 'its background work', error)
 }
 
-/** Reads the configuration files again. If one of them is invalid, nothing changes. */
-function reload(parts: ProcessParts): void {
+function describeFailedReload(node: string): Trouble {
+  return {
+    kind: 'reload-failed',
+    nodes: [node],
+    sentence: withValues('{node} could not reload its files, and may not start with them.', { node }),
+    remedy: 'Its log names the file. Correct it, and reload again.',
+  }
+}
+
+/** Reads the configuration files again. If one of them is invalid, it changes nothing and returns false. */
+function reload(parts: ProcessParts): boolean {
   const { flags, gateways, reloadable, node, httpApp, logger } = parts
   try {
     const { keyring, ...files } = readReloadableConfig(flags, gateways)
@@ -57,8 +71,10 @@ function reload(parts: ProcessParts): void {
       'SIGHUP: reloaded the secret, the administrator token, the SMTP and heartbeat URLs, the ' +
         'payment and S3 keys, the certificate, the log level and the theme',
     )
+    return true
   } catch (error) {
     if (!(error instanceof UsageError) && !isSoukError(error)) throw error
     logger.error({ reason: error.message }, 'SIGHUP: a file is invalid, so nothing was reloaded')
+    return false
   }
 }

@@ -1,5 +1,6 @@
 /** Each alert in deploy/alerts.yaml fires on its intended failure, and none fires on a healthy shop. */
 
+import { troubleKinds, type TroubleKind } from '../../node/util/trouble-kinds.ts'
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +13,6 @@ import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
 import { every } from '../../node/util/timing.ts'
-import { BackupDisk } from '../fixtures/backups.ts'
 import { listenLocally } from '../fixtures/listen.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
@@ -21,7 +21,6 @@ import { replace, variant } from '../fixtures/stores.ts'
 import { StripeConnection } from '../fixtures/stripe/connection.ts'
 import { needs, program } from '../harness/requirements.ts'
 import { placeGuestOrder } from '../http/admin-client.ts'
-import { page } from '../node/shop/payments/stripe-shop.ts'
 import { root } from '../repository/sources.ts'
 import { SimBucket } from '../sim/machines/bucket.ts'
 import type { Host } from '../sim/machines/host.ts'
@@ -45,9 +44,8 @@ const path = join(root, 'deploy/alerts.yaml')
 const { groups } = parse(readFileSync(path, 'utf8')) as { groups: { rules: Rule[] }[] }
 const rules = groups.flatMap((group) => group.rules)
 
-/** Starts a shop whose first node takes scheduled backups. */
+/** Starts a shop with a certificate, Stripe and a bucket. */
 const startWatched = async (): Promise<TestShop> => {
-  const place = new BackupDisk()
   const bucket = new SimBucket()
   const stripe = new StripeConnection()
   const shop = await stockedShop({
@@ -55,15 +53,12 @@ const startWatched = async (): Promise<TestShop> => {
     https: () => withOwnCertificate({ notAfterMs: wallStartMs + 90 * dayMs }),
     stripe: stripe.gateway,
     backup: { bucket },
-    schedules: [{ everyMs: 20_000, keep: 1, storage: place }],
   })
-  await vi.waitFor(() => expect(place.files.length).toBe(1), waitMs)
+  await vi.waitFor(() => expect(shop.app.node.cluster.view().backup?.copiedAt).toBeTruthy(), waitMs)
   buckets.set(shop, bucket)
-  backupDisks.set(shop, place)
   stripes.set(shop, stripe)
   return shop
 }
-const backupDisks = new WeakMap<TestShop, BackupDisk>()
 const buckets = new WeakMap<TestShop, SimBucket>()
 const stripes = new WeakMap<TestShop, StripeConnection>()
 
@@ -117,43 +112,61 @@ async function fillBucket(shop: TestShop): Promise<void> {
   await changeCatalog(shop.cluster.host('n2'))
 }
 
-const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
-  SoukMemberDead: ({ cluster }) => cluster.host('n3').kill(),
-  SoukLinkCut: ({ cluster }) => cluster.network.cutLink(cluster.host('n1').id, cluster.host('n2').id),
-  SoukOrdersWait: killAllButFirst,
-  SoukReplicationBehind: leaveAlone,
-  SoukDataUnavailable: referToLostImage,
-  SoukBackupIncomplete: referToLostImage,
-  SoukCommandFailed: ({ cluster }) => {
+type Cause = (shop: TestShop) => unknown
+
+const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
+  'dead': ({ cluster }) => cluster.host('n3').kill(),
+  'cut-link': ({ cluster }) => cluster.network.cutLink(cluster.host('n1').id, cluster.host('n2').id),
+  'no-majority': killAllButFirst,
+  'unavailable': referToLostImage,
+  'failed-command': ({ cluster }) => {
     for (const { stores } of cluster.hosts) stores.shop.setFailedCommand('order.place')
   },
-  SoukClockJumped: ({ cluster }) => {
+  'wrong-clock': ({ cluster }) => {
     for (const host of cluster.hosts) host.setClock(400 * 86_400_000)
   },
-  SoukSecondShop: ({ app: { host } }) => {
+  'second-shop': ({ app: { host } }) => {
     every(host.running.clock, 1_000, () => host.parts.siblings.observe('other', 'n9 at http://n9.test'))
   },
-  SoukOrdersUndecided: async (shop) => {
-    const token = await leaveAlone(shop)
-    const headers = { 'idempotency-key': 'k' }
-    await fetchFrom(shop.app, '/api/orders', { token, headers, json: { hash: '*' } })
-  },
-  SoukCartsOnTooFewDisks: leaveAlone,
-  SoukHalted: ({ cluster }) => {
-    for (const { parts } of cluster.hosts) parts.raftDriver.halt('a test', { repair: false })
-  },
-  SoukCatalogWrong: async ({ cluster }) => {
+  'few-disks': leaveAlone,
+  'halted': async ({ cluster }) => {
     const host = cluster.host('n1')
     corruptProduct(host)
     await vi.waitFor(() => expect(host.parts.metrics.value('catalog_repairs_total')).toBe(1), waitMs)
     await vi.waitFor(() => expect(host.api.cluster.view().halted).toBeNull(), waitMs)
     corruptProduct(host)
   },
-  SoukStateDiverged: async ({ cluster }) => {
+  'data-diverged': async ({ cluster }) => {
     const wrong = 'f'.repeat(64) as Digest
     cluster.host('n1').stores.shop.transaction((tables) => tables.accounts.setDigest(wrong))
     await changeCatalog(cluster.host('n2'))
   },
+  'backup-behind': fillBucket,
+  'webhook-failing': async (shop) => {
+    const { webhooks } = shop.app.node
+    await webhooks.save('books', { url: 'https://books.example/', events: [], isOn: true })
+    await changeCatalog(shop.cluster.host('n2'))
+    const isFailing = async () => expect((await webhooks.find('books'))?.state?.failingSince).toBeTruthy()
+    await vi.waitFor(isFailing, waitMs)
+    shop.cluster.setClusterTime(2 * 3_600_000)
+  },
+  'mail-failing': async (shop) => {
+    shop.cluster.network.mailServer.isDown = true
+    await orderWithMail(shop)
+    await vi.waitFor(
+      async () => expect((await shop.app.node.mail.status()).problem).toBe('connection'),
+      waitMs,
+    )
+    shop.cluster.setClusterTime(3_600_000)
+  },
+  'certificate': ({ cluster }) => cluster.setClusterTime(69 * dayMs),
+  'disk-low': ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
+}
+
+const causes: { readonly [alert: string]: Cause } = {
+  SoukCriticalTrouble: (shop) => stripes.get(shop)?.useKey('sk_test_wrong'),
+  SoukTrouble: ({ cluster }) => cluster.host('n3').kill(),
+  SoukSlowRecovery: leaveAlone,
   SoukErrorLogged: async ({ app }) => {
     app.node.search.categories = () => {
       throw new TypeError('a bug')
@@ -170,52 +183,14 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     response.reject(new Error('enough'))
     await Promise.all(waiting)
   },
-  SoukBackupBehind: fillBucket,
-  SoukBackupFails: fillBucket,
-  SoukBackupOld: (shop) => Object.assign(backupDisks.get(shop) as BackupDisk, { isFull: true }),
-  SoukWebhookFails: async (shop) => {
-    const { webhooks } = shop.app.node
-    await webhooks.save('books', { url: 'https://books.example/', events: [], isOn: true })
-    await changeCatalog(shop.cluster.host('n2'))
-    const isFailing = async () => expect((await webhooks.find('books'))?.state?.failingSince).toBeTruthy()
-    await vi.waitFor(isFailing, waitMs)
-    shop.cluster.setClusterTime(2 * 3_600_000)
-  },
-  SoukPaymentsFail: async (shop) => {
-    stripes.get(shop)?.useKey('sk_test_wrong')
-    await placeGuestOrder(shop.app, 'Ada')
-    const [order] = (await shop.app.node.orders.list({ limit: 1 })).items
-    await expect(shop.app.node.gateways.startCheckout(order!.id, page, 'stripe')).rejects.toThrow(
-      'Invalid API Key',
-    )
-  },
-  SoukMailFails: async (shop) => {
-    shop.cluster.network.mailServer.isDown = true
-    await orderWithMail(shop)
-    await vi.waitFor(
-      async () => expect((await shop.app.node.mail.status()).problem).toBe('connection'),
-      waitMs,
-    )
-    shop.cluster.setClusterTime(3_600_000)
-  },
-  SoukMailUndeliverable: async (shop) => {
-    shop.cluster.network.mailServer.refuse = () => ({
-      failedAt: 'recipient',
-      status: 550,
-      text: '550 unknown',
-    })
-    await orderWithMail(shop)
-  },
-  SoukCertificateNotRenewed: ({ cluster }) => cluster.setClusterTime(69 * dayMs),
   SoukCertificateExpiring: ({ cluster }) => cluster.setClusterTime(86 * dayMs),
-  SoukDiskAlmostFull: ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
 }
 
 /** The scrapes that fired each alert. promtool checks them again if it is installed. */
 const raised = new Map<Rule, Readings>()
 
 /**
- * Builds a promtool test that extrapolates two scrapes over 15 minutes: counters keep their rate, and gauges
+ * Builds a promtool test that extrapolates two scrapes over 30 minutes: counters keep their rate, and gauges
  * keep their last value.
  */
 function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): object {
@@ -223,14 +198,14 @@ function promtoolTest([{ alert, expr }, { before, now }]: [Rule, Readings]): obj
     const first = findHighest(select(before, selector))
     const last = findHighest(select(now, selector))
     const labels = Object.entries(selector.labels).map(([name, value]) => `${name}="${value}"`)
-    const values = selector.name.endsWith('_total') ? `${first}+${last - first}x20` : `${last}+0x20`
+    const values = selector.name.endsWith('_total') ? `${first}+${last - first}x40` : `${last}+0x40`
     return { series: `${selector.name}{${labels.join()}}`, values }
   })
   const raisedCount = `count(ALERTS{alertname="${alert}",alertstate="firing"})`
   return {
     interval: '1m',
     input_series: series,
-    promql_expr_test: [{ expr: raisedCount, eval_time: '15m', exp_samples: [{ labels: '{}', value: 1 }] }],
+    promql_expr_test: [{ expr: raisedCount, eval_time: '30m', exp_samples: [{ labels: '{}', value: 1 }] }],
   }
 }
 
@@ -278,6 +253,14 @@ describe('alerts', () => {
     },
   )
 
+  test.each(Object.entries(troubleCauses))('the metric has the trouble %s', { tags: 'scale' }, async (kind, cause) => {
+    const shop = await startWatched()
+    const count = async () => findHighest(select(await scrape(shop), { name: 'souk_troubles', labels: { kind } }))
+    await expect.poll(count).toBe(0)
+    await cause(shop)
+    await expect.poll(count, { timeout: waitMs }).toBeGreaterThan(0)
+  })
+
   test(
     'promtool agrees that each alert fires',
     { ...needs(program('promtool', 'prometheus')), tags: 'scale' },
@@ -295,7 +278,7 @@ describe('alerts', () => {
 
   test('every alert names the installed page of a trouble', () => {
     const hasPage = ({ annotations }: Rule): boolean => {
-      const [, page] = /^\/usr\/share\/souk\/(docs\/operating\/troubles\/.+)$/.exec(annotations.runbook) ?? []
+      const [, page] = /^\/usr\/share\/souk\/(docs\/operating\/troubles\/.+)$/.exec(annotations.runbook.replace('{{ $labels.page }}', troubleKinds.dead.page)) ?? []
       return page !== undefined && existsSync(join(root, page))
     }
     expect(rules.filter((rule) => !hasPage(rule))).toEqual([])

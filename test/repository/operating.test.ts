@@ -1,5 +1,6 @@
 /** Tests the indexes of the pages, and the messages and tests that name the operator's. */
 
+import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -45,12 +46,12 @@ test('every page that the code names exists', () => {
 
 test('every page that a message or a deployment file names exists', () => {
   const inCode = sources.flatMap((path) => findAll(read(path), /(?:seePage|pagePath)\('([^']+)'/g))
-  const ofIssues = findAll(read('node/ops/monitoring/issue-pages.ts'), /: '([^']+)',$/gm)
+  const ofIssues = Object.values(troubleKinds).map(({ page }) => `troubles/${page}`)
   const installed = files
     .filter((path) => path.startsWith('deploy/'))
     .flatMap((path) => findAll(read(path), /docs\/operating\/([\w/-]+)\.md/g))
   for (const named of [inCode, ofIssues, installed]) {
-    expect(named).toContain('troubles/quorum-lost')
+    expect(named).toContainEqual(expect.stringMatching(/^troubles\//))
     expect(named.filter((page) => !files.includes(`docs/operating/${page}.md`))).toEqual([])
   }
 })

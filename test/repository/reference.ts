@@ -1,5 +1,6 @@
 /** Renders the pages of docs/reference/ from the code. */
 
+import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
@@ -108,6 +109,17 @@ function renderLauncher(): string {
   ])
 }
 
+function renderTroubles(): string {
+  const rows = Object.entries(troubleKinds).map(
+    ([kind, { severity, page, allowsRestart }]) =>
+      `| [\`${kind}\`](../operating/troubles/${page}.md) | ${severity} | ${allowsRestart ? 'no' : 'yes'} |`,
+  )
+  return formatPage('Troubles', [
+    'These are the kinds of [troubles](../operating/monitoring.md#troubles). Each links to what you do.',
+    ['| kind | severity | `souk status --wait` waits |', '|---|---|---|', ...rows].join('\n'),
+  ])
+}
+
 function renderAlerts(): string {
   type Rule = {
     alert: string
@@ -120,7 +132,7 @@ function renderAlerts(): string {
   const items = groups
     .flatMap(({ rules }) => rules)
     .map(({ alert, expr, for: duration, labels, annotations }) => {
-      const page = annotations.runbook.replace('/usr/share/souk/docs', '..')
+      const page = annotations.runbook.includes('{{') ? 'troubles.md' : annotations.runbook.replace('/usr/share/souk/docs', '..')
       const condition = `\`${expr}\`${duration === undefined ? '' : ` for ${duration}`}`
       return `[\`${alert}\`](${page}), ${labels.severity}: ${condition}`
     })
@@ -198,4 +210,5 @@ export const referencePages = {
   'launcher.md': renderLauncher,
   'limits.md': renderLimits,
   'metrics.md': renderMetrics,
+  'troubles.md': renderTroubles,
 }

@@ -1,5 +1,7 @@
 /** The ports with which a node serves the Internet without a proxy: `--https` and `--http-redirect`. */
 
+import { withValues } from '../../../node/util/message.ts'
+import type { Trouble } from '../../../node/util/troubles.ts'
 import { constants } from 'node:crypto'
 import type { RequestListener } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
@@ -135,6 +137,8 @@ export class PublicPorts {
   readonly #open = new Map<Address, Served>()
   /** The servers that no longer listen, until their requests have finished. */
   readonly #closing = new Map<Served, Promise<unknown>>()
+  /** The addresses whose last attempt to listen has failed. */
+  readonly #failed = new Set<Address>()
   #chain: string | null = null
   #isStopped = false
 
@@ -153,6 +157,15 @@ export class PublicPorts {
     await checkBindable([...https, ...redirect])
     this.#shop.node.portGate.checked.on(() => this.#update())
     this.#shop.node.settings.onChange(() => this.#update())
+    this.#shop.node.troubles.addLocal(() => this.#listTroubles())
+  }
+
+  #listTroubles(): Trouble[] {
+    if (this.#failed.size === 0) return []
+    const { node } = this.#shop.node.self
+    const ports = [...new Set([...this.#failed].map(({ port }) => port))]
+    const sentence = withValues('{node} can’t listen on port {ports}.', { node, ports })
+    return [{ kind: 'port-closed', nodes: [node], sentence, remedy: 'Stop the program that has taken the port.' }]
   }
 
   /** Begins a graceful shutdown. The last node in service keeps its ports open until `close`. */
@@ -210,8 +223,11 @@ export class PublicPorts {
     this.#open.set(address, served)
     server.on('error', ({ message: reason }) => {
       this.#log.log('error', { reason }, 'cannot accept connections at a public port; retrying')
-      if (!server.listening && this.#open.get(address) === served) this.#release(address)
+      if (server.listening || this.#open.get(address) !== served) return
+      this.#failed.add(address)
+      this.#release(address)
     })
+    server.on('listening', () => this.#failed.delete(address))
     server.listen(address, () => this.#shop.logger.info(address, 'listening on a public port'))
   }
 

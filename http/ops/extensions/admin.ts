@@ -1,10 +1,9 @@
-/** The admin page that shows each node's extensions, and the dashboard's notice about them. */
+/** The admin page that shows each node's extensions. */
 
 import { html } from 'hono/html'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
-import { dashboardProblems, problemItem } from '../../shop/dashboard/slots.ts'
 
 /** The path of the list of extensions. */
 export const extensionsPath = '/admin/extensions'
@@ -28,17 +27,4 @@ export const extensionPages = adminPage('system').get(extensionsPath, ({ shop })
     <p class="intro">${intro}</p>
     ${listTable('list', headings, rows, t('No extension is installed.'))}`
   return { title, body }
-})
-
-/** The extensions that need attention, on the dashboard. */
-export const extensionProblems = dashboardProblems.fill({
-  permission: 'system',
-  render({ shop }) {
-    const troubled = shop.node.extensions
-      .list()
-      .filter((one) => (one.failing ?? one.invalidCount) !== undefined)
-    return [...new Set(troubled.map(({ name }) => name))].map((name) =>
-      problemItem(extensionsPath, t('The extension {name} has a problem', { name })),
-    )
-  },
 })

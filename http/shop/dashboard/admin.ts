@@ -2,7 +2,6 @@ import { html } from 'hono/html'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
-import { pagePath } from '../../../node/util/pages.ts'
 import { defaultAdminName, hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -13,7 +12,7 @@ import { notice } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import { translateMessage } from '../../core/ui/i18n/errors.ts'
+import { listTroubles } from './troubles.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { orderLink, refusalMessages, orderCells } from '../orders/admin/components.ts'
@@ -167,35 +166,8 @@ function listUnresolved({ sales }: Dashboard): Html[] {
 }
 
 function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly Content[]): Html | '' {
-  const { condition } = shop.node.cluster.view()
-  // The health line shows only the worst problem, and a host that is down would hide a failing renewal or
-  // backup.
-  const lesser = condition.troubles
-    .slice(1)
-    .filter(({ kind }) => kind === 'certificate' || kind === 'alias' || kind.startsWith('backup-'))
-  // A node that catches up needs nobody.
-  const needsNobody = condition.troubles.every(({ kind }) => kind === 'replicating')
-  const dates = condition.troubles[0]?.dates
   const problems = [
-    ...(needsNobody
-      ? []
-      : [
-          problemItem(
-            '/cluster',
-            dates === undefined
-              ? translateMessage(condition.sentence)
-              : t('Invoices are on hold: the clocks have jumped from {calendar} to {clock}.', dates),
-            ' ',
-            dates === undefined
-              ? translateMessage(condition.remedy ?? '')
-              : t('Correct the clocks, or confirm that they are right. See {path}.', {
-                  path: pagePath('troubles/clock-jump'),
-                }),
-          ),
-        ]),
-    ...lesser
-      .toReversed()
-      .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),
+    ...listTroubles(shop),
     ...listDueRefunds(dashboard),
     ...listUnresolved(dashboard),
     ...others.flatMap((part) => part).filter((item) => item !== ''),

@@ -8,7 +8,7 @@ import { atField } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
-import { readForm, seeOther, bestEffort } from '../../core/routes/page.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, capitalize } from '../../core/ui/admin-components.ts'
 import { pageHead } from '../../core/ui/admin-lists.ts'
@@ -31,7 +31,6 @@ import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { dashboardProblems, dashboardTimeoutMs, problemItem } from '../dashboard/slots.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
 import { parseFeedCursor, feedCursorSchema, eventSubjects } from '../events/schemas.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
@@ -61,37 +60,6 @@ function eventsHtml(form: FormState, name: string): Html {
     ${fieldError(`${name}-error`, form.errors?.[name])}
     <div class="event-types" translate="no">${groups}</div>`
 }
-
-/** How long a webhook must keep failing to count as a problem. Short outages of its receiver are normal. */
-const failingMaxMs = 3_600_000
-
-/**
- * Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an
- * hour.
- */
-function isFailing({ disabled, state }: WebhookView, nowMs: number): boolean {
-  if (disabled !== null) return disabled.why !== null
-  const since = state?.failingSince ?? null
-  return since !== null && nowMs - Date.parse(since) > failingMaxMs
-}
-
-/** The webhooks that need attention, on the dashboard. */
-export const webhookProblems = dashboardProblems.fill({
-  position: 50,
-  permission: 'finances:read',
-  async render({ shop }) {
-    const webhooks = (await bestEffort(shop.node.webhooks.list(), dashboardTimeoutMs)) ?? []
-    return webhooks
-      .filter((webhook) => isFailing(webhook, shop.now()))
-      .map(({ name, disabled }) => {
-        const text =
-          disabled === null
-            ? t('Webhook {name} is failing', { name })
-            : t('Webhook {name} was disabled', { name })
-        return problemItem(`/admin/webhooks/${name}`, text, ', ', t('so its events are not being delivered'))
-      })
-  },
-})
 
 function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
   if (disabled !== null)

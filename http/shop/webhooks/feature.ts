@@ -1,16 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
-import { dashboardFeature } from '../dashboard/feature.ts'
 import { eventsFeature } from '../events/feature.ts'
-import { webhookPages, webhookProblems } from './admin.ts'
+import { webhookPages } from './admin.ts'
 import { webhookRoutes } from './api.ts'
 
 /** Webhooks, and their deliveries. */
 export const webhooksFeature = defineFeature({
-  needs: [dashboardFeature, eventsFeature],
+  needs: [eventsFeature],
   routes: [webhookRoutes, webhookPages],
   menu: [{ section: 'system', position: 40, href: '/admin/webhooks', label: msg('Webhooks') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
-  fills: [webhookProblems],
 })

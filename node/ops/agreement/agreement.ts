@@ -2,7 +2,8 @@ import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import { formatList, type HealthIssue } from '../monitoring/health.ts'
+import { formatList } from '../../util/format-list.ts'
+import type { Trouble } from '../../util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
 
 /**
@@ -50,7 +51,7 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
 }
 
 /** Returns an issue for each set of members that differ from most others in the same flags. */
-function findDifferences(members: readonly Member[]): HealthIssue[] {
+function findDifferences(members: readonly Member[]): Trouble[] {
   const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map(({ name }) => name)))
   const differences = [...flags].sort().flatMap((flag) => {
     const [usual = [], ...others] = groupBySetting(members, flag)
@@ -83,7 +84,7 @@ export class AgreementMonitor {
   readonly #ports: AgreementPorts
   #own: { readonly settings: SharedSettings; readonly fingerprints: Fingerprints } | null = null
   #peers = new Map<MemberId, Fingerprints>()
-  #issues: readonly HealthIssue[] = []
+  #issues: readonly Trouble[] = []
   /** The members and digests from which `#issues` was computed. */
   #comparedKey = ''
 
@@ -103,7 +104,7 @@ export class AgreementMonitor {
   }
 
   /** Returns the differences among this node and the live members whose current fingerprints it has. */
-  listIssues(): readonly HealthIssue[] {
+  listIssues(): readonly Trouble[] {
     if (this.#peers.size === 0) return []
     const { members, nodeConfig, selfId } = this.#core
     const own = this.#readOwn()

@@ -1,9 +1,7 @@
 import { formatInstant } from '../../core/log/outcome.ts'
 import { outcomes } from '../../shop/mail/classify.ts'
 import { mailSetting } from '../../shop/mail/mail.ts'
-import type { MailService } from '../../shop/mail/mailer.ts'
 import type { SettingsService } from '../../shop/settings/settings.ts'
-import { formatDuration, minuteMs } from '../../util/durations.ts'
 import { normalizeEmail } from '../../util/email.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
@@ -11,7 +9,7 @@ import { every } from '../../util/timing.ts'
 import type { HealthIssue } from '../monitoring/health.ts'
 import { readReport } from './duty.ts'
 import { HeartbeatSender } from './heartbeat.ts'
-import { alertsHeartbeat, recipientsMax, type AlertsReport } from './messages.ts'
+import { alertsHeartbeat, recipientsMax } from './messages.ts'
 import { Notifier, type NotifierContext } from './notifier.ts'
 import { alertSetting, alertTestSetting } from './settings.ts'
 import type { AlertStatus, AlertTest } from './status.ts'
@@ -19,13 +17,10 @@ import { renderTest } from './text.ts'
 
 const tickMsMax = 5_000
 const ticksPerAlertMin = 10
-/** The shop's e-mails are a health issue once the SMTP server has been unusable for this long. */
-const mailOutageMsMin = 10 * minuteMs
 /** One failed request to a monitor is no health issue. */
 const heartbeatFailuresMin = 2
 
 type AlertContext = Omit<NotifierContext, 'listRecipients' | 'tickMs'> & {
-  readonly mail: Pick<MailService, 'findOutage'>
   readonly settings: SettingsService
 }
 
@@ -35,7 +30,6 @@ export class AlertService {
   readonly #tickMs: number
   readonly #notifier: Notifier
   readonly #heartbeat: HeartbeatSender
-  #mailOutage: AlertsReport['mailOutage']
 
   constructor(context: AlertContext) {
     this.#context = context
@@ -49,19 +43,16 @@ export class AlertService {
         ...omitUndefined({
           mail: this.#notifier.duty.report(),
           ping: this.#heartbeat.duty.report(),
-          mailOutage: this.#mailOutage,
         }),
       },
     }))
   }
 
   start(): void {
-    const { clock, failureDetector, mail, members } = this.#context
+    const { clock, failureDetector, members } = this.#context
     every(clock, this.#tickMs, () => {
       // Until every live member has sent a heartbeat, this node may not know of the last notice.
       if (!members.selfIsMember() || !failureDetector.isWarmedUp() || this.#context.fence.isCopy()) return
-      const outage = mail.findOutage()
-      this.#mailOutage = outage !== null && outage.forMs >= mailOutageMsMin ? outage : undefined
       this.#notifier.tick()
       // If e-mail reaches nobody, the silence makes the monitor raise the alarm.
       this.#heartbeat.poll(this.#notifier.isUnheard())
@@ -77,24 +68,12 @@ export class AlertService {
 
   /** Returns the ways in which the shop can't reach people. */
   listIssues(): HealthIssue[] {
-    const outage =
-      this.#mailOutage ??
-      this.#context.failureDetector
-        .livePeers()
-        .flatMap((id) => readReport(this.#context, id)?.mailOutage ?? [])[0]
     const mailError = this.#notifier.duty.findError(1)
     const pingError = this.#heartbeat.duty.findError(heartbeatFailuresMin)
     const issue = (kind: HealthIssue['kind'], sentence: string, remedy: string): HealthIssue[] => [
       { kind, nodes: [], sentence, remedy },
     ]
     return [
-      ...(outage === undefined
-        ? []
-        : issue(
-            'mail-failing',
-            `The shop’s e-mails have been waiting for ${formatDuration(outage.forMs)} (${outage.problem}).`,
-            'Open /admin/mail, which says what to correct. They are sent as soon as that is done.',
-          )),
       ...(mailError === null
         ? []
         : issue(

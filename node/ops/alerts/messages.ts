@@ -67,8 +67,6 @@ const alertsReportSchema = z.object({
   mail: dutySchema.optional(),
   /** Present if the member has `--heartbeat-url`. */
   ping: dutySchema.optional(),
-  /** Present on a primary whose queue of e-mails has been stuck for long. */
-  mailOutage: z.object({ forMs: count, problem: text().max(30) }).optional(),
 })
 /** A member's part in alerting. */
 export type AlertsReport = z.infer<typeof alertsReportSchema>

@@ -39,7 +39,7 @@ export const alertsModule = defineModule({
       heartbeatUrl,
       readShopProfile,
     })
-    cluster.addHealthCheck(() => alerts.listIssues())
+    core.troubles.add(() => alerts.listIssues())
     return { alerts }
   },
 })

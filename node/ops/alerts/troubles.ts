@@ -1,5 +1,6 @@
 /** Decides which troubles have lasted, and which have ended. It reads no clock. */
 
+import { isTroubleKind, troubleKinds } from '../../util/trouble-kinds.ts'
 import type { HealthIssue } from '../monitoring/health.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
 
@@ -13,8 +14,7 @@ const families: { readonly [kind in HealthIssue['kind']]?: string } = {
 }
 /** The key of whatever keeps orders from being committed. */
 export const waitingKey = 'waiting'
-/** These need nobody unless they last much longer than others, because they are normal while a host joins. */
-const slowKeys = /^(replicating|few-voters)\b/
+/** A trouble of the severity `info` must last this many times as long as others. */
 const slowFactor = 6
 /**
  * A trouble that has lasted this many times, with pauses below `flappingFactor`, ends only after such a
@@ -41,6 +41,7 @@ export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, s
     // An e-mail can't report that it was not sent.
     if (issue.kind === 'alerts-failing') return []
     const family = families[issue.kind] ?? issue.kind
+    if (issue.subject !== undefined) return [{ key: `${family} ${issue.subject}`, issue }]
     if (issue.nodes.length === 0) return [{ key: family, issue }]
     return issue.nodes.map((node) => ({ key: `${family} ${node}`, issue }))
   })
@@ -141,6 +142,7 @@ export class TroubleTracker {
   }
 
   #thresholdMs(key: string): number {
-    return this.#afterMs * (slowKeys.test(key) ? slowFactor : 1)
+    const [kind = ''] = key.split(' ')
+    return this.#afterMs * (isTroubleKind(kind) && troubleKinds[kind].severity === 'info' ? slowFactor : 1)
   }
 }

@@ -1,3 +1,4 @@
+import { watchCertificates } from './troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import { settingsModule } from '../../shop/settings/module.ts'
 import { CertificateService } from './certificates.ts'
@@ -15,6 +16,7 @@ export const certificatesModule = defineModule({
   },
   create: (core, { settings }, { https = null }: { readonly https?: HttpsPorts | null }) => {
     const certificates = new CertificateService({ ...core, settings, https })
+    watchCertificates(core, certificates)
     return { certificates, portGate: new PortGate({ ...core, certificates, https }) }
   },
 })

@@ -1,10 +1,12 @@
+import { withValues } from '../../util/message.ts'
 import type { ReceiverResponse } from '../../shop/events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../../shop/events/delivery/dispatcher.ts'
 import { retryWindowMs } from '../../shop/events/delivery/queue.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
-import { formatList, type HealthIssue } from '../monitoring/health.ts'
+import { formatList } from '../../util/format-list.ts'
+import type { Trouble } from '../../util/troubles.ts'
 import { HandlerChannel, handlersPart, subscriptions, type ExtensionContext } from './channel.ts'
 import { extensionsHeartbeat, partLengthMax, type ExtensionReport } from './messages.ts'
 import type { LoadedExtension } from './port.ts'
@@ -76,9 +78,9 @@ export class ExtensionService {
   }
 
   /** Returns an issue for each extension that is failing, and for each that has invalid records. */
-  listIssues(): HealthIssue[] {
+  listIssues(): Trouble[] {
     return [...Map.groupBy(this.list(), ({ name }) => name)].flatMap(([name, states]) => {
-      const issues: HealthIssue[] = []
+      const issues: Trouble[] = []
       const failing = states.filter((state) => state.failing !== undefined)
       if (failing.length > 0) {
         const nodes = failing.map(({ node }) => node).sort()
@@ -86,7 +88,7 @@ export class ExtensionService {
         issues.push({
           kind: 'extension-failing',
           nodes,
-          sentence: `The extension ${name} fails in ${parts}, on ${formatList(nodes, 'and')}.`,
+          sentence: withValues('The extension {name} fails in {parts}, on {nodes}.', { name, parts, nodes: formatList(nodes, 'and') }),
           remedy: 'Search the nodes’ logs for “an extension failed”, and correct or remove the extension.',
         })
       }
@@ -95,7 +97,7 @@ export class ExtensionService {
         issues.push({
           kind: 'extension-records',
           nodes: [],
-          sentence: `The extension ${name} can’t read ${count} of its records, because their fields differ.`,
+          sentence: withValues('The extension {name} can’t read {count} of its records, because their fields differ.', { name, count }),
           remedy: 'Correct them in its admin pages, or go back to the version that has written them.',
         })
       return issues

@@ -2,7 +2,6 @@ import { defineModule } from '../../core/module.ts'
 import { ProgressTable } from '../../shop/events/delivery/progress-table.ts'
 import { eventsModule } from '../../shop/events/module.ts'
 import { recordsModule } from '../../shop/records/module.ts'
-import { monitoringModule } from '../monitoring/module.ts'
 import { saveHandlerProgress } from './commands.ts'
 import { ExtensionService } from './extensions.ts'
 import { extensionsHeartbeat, handlerSenderRpcs } from './messages.ts'
@@ -13,7 +12,7 @@ const none: ExtensionPorts['extensionCode'] = { loaded: [], handleEvent: async (
 /** At-least-once delivery of events to the operator's extensions, and the reports of their failures. */
 export const extensionsModule = defineModule({
   name: 'extensions',
-  needs: [recordsModule, eventsModule, monitoringModule],
+  needs: [recordsModule, eventsModule],
   meta: { extension_progress: 'voters' },
   rows: ({ connection, meta }) => ({ extensions: new ProgressTable(connection, meta, 'extension_progress') }),
   fields: [extensionsHeartbeat],
@@ -21,14 +20,14 @@ export const extensionsModule = defineModule({
   commands: [saveHandlerProgress],
   digest: null,
   counters: { extension_failures_total: 'Errors and timeouts in the code of extensions on this node.' },
-  create: (core, { records, feed, cluster }, ports: ExtensionPorts) => {
+  create: (core, { records, feed }, ports: ExtensionPorts) => {
     const extensions = new ExtensionService({
       ...core,
       records,
       feed,
       extensions: ports.extensionCode ?? none,
     })
-    cluster.addHealthCheck(() => extensions.listIssues())
+    core.troubles.add(() => extensions.listIssues())
     return { extensions }
   },
 })

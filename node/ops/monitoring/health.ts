@@ -1,3 +1,7 @@
+import { formatList } from '../../util/format-list.ts'
+import type { Trouble } from '../../util/troubles.ts'
+import { troubleKinds } from '../../util/trouble-kinds.ts'
+import { formatMessage, withValues } from '../../util/message.ts'
 import type { BacklogReport } from '../../core/cluster/backlog.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
@@ -6,9 +10,7 @@ import { formatDuration } from '../../util/durations.ts'
 import { seePage } from '../../util/pages.ts'
 import type { BucketStatus } from '../backup/bucket/status.ts'
 import type { Damage } from '../backup/messages.ts'
-import type { CertificateStatus } from '../certificates/certificates.ts'
 import type { SelfReport } from './event.ts'
-import { issuePages } from './issue-pages.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
@@ -28,34 +30,9 @@ const memberIssueKinds = [
   'overloaded',
 ] as const
 
-/** One health problem of the cluster, with a message and a remedy for the operator. */
-export type HealthIssue = {
-  readonly kind:
-    | (typeof blockingKinds | typeof memberIssueKinds)[number]
-    | 'second-shop'
-    | 'backup-abandoned'
-    | 'failed-command'
-    | 'wrong-clock'
-    | 'backup-behind'
-    | 'backup-overdue'
-    | 'backup-damaged'
-    | 'backup-repaired'
-    | 'mail-failing'
-    | 'alerts-failing'
-    | 'heartbeat-failing'
-    | 'few-voters'
-    | 'unavailable'
-    | 'replicating'
-    | 'cut-link'
-    | 'certificate'
-    | 'alias'
-    | 'settings-differ'
-    | 'extension-failing'
-    | 'extension-records'
-  /** The affected nodes, or the nodes that must be started. */
-  readonly nodes: readonly string[]
+/** A trouble with its texts in English, as the API returns it. */
+export type HealthIssue = Omit<Trouble, 'sentence' | 'remedy'> & {
   readonly sentence: string
-  /** Advice for the operator, or null if there is none. `computeHealth` adds the issue's page. */
   readonly remedy: string | null
   /** The values in the sentence of `wrong-clock`. */
   readonly dates?: DoubtedDates
@@ -127,12 +104,8 @@ export type HealthInput = {
   /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
   readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
   readonly backupDamage?: Damage | null
-  /** The issues that other modules have found. */
-  readonly added?: readonly HealthIssue[]
-  /** This node's TLS certificate, if it serves HTTPS. */
-  readonly certificate?: CertificateStatus | null
-  /** The certificates of its aliases. */
-  readonly aliases?: readonly CertificateStatus[]
+  /** The troubles that modules have registered. */
+  readonly added?: readonly Trouble[]
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
@@ -145,12 +118,21 @@ const underReplicatedThresholdMs = 60_000
 
 const recoveryRemedy = 'If their disks are lost, recover a survivor with souk recover.'
 
-/** Returns the cluster's health, as shown by `souk status`, the probes, the pages and the log. */
-export function computeHealth(input: HealthInput): Health {
-  const blocking =
-    input.isMember && input.refusal === null && input.primary !== null ? null : findBlockingIssue(input)
-  const troubles = [
-    blocking,
+const rankedKinds = Object.keys(troubleKinds)
+
+/** Sorts troubles as the status lists them. */
+export function byRank(one: Trouble, other: Trouble): number {
+  return rankedKinds.indexOf(one.kind) - rankedKinds.indexOf(other.kind)
+}
+
+function canCommit({ isMember, refusal, primary }: HealthInput): boolean {
+  return isMember && refusal === null && primary !== null
+}
+
+/** Returns everything that is wrong, most severe first. */
+export function listTroubles(input: HealthInput): Trouble[] {
+  return [
+    canCommit(input) ? null : findBlockingIssue(input),
     findSplitBrain(input),
     findClockJump(input),
     ...groupMemberIssues(input, input.primary !== null),
@@ -161,16 +143,19 @@ export function computeHealth(input: HealthInput): Health {
     findOverdueBackup(input),
     findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
-    findCertificateIssue(input),
-    findAliasIssue(input),
     ...(input.added ?? []),
     findFailedCommand(input),
     findBackupRepair(input),
   ]
     .filter((trouble) => trouble !== null)
-    .map(withPage)
+    .sort(byRank)
+}
+
+/** Returns the cluster's health, as shown by `souk status`, the probes, the pages and the log. */
+export function computeHealth(input: HealthInput): Health {
+  const troubles = listTroubles(input).map(withPage)
   const [worst] = troubles
-  const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
+  const state = !canCommit(input) ? 'waiting' : worst === undefined ? 'well' : 'troubled'
   return {
     state,
     sentence: worst?.sentence ?? 'The cluster is healthy.',
@@ -180,9 +165,10 @@ export function computeHealth(input: HealthInput): Health {
 }
 
 /** Ends an issue's remedy with its page, so that the status, the console, the log and alerts all name it. */
-function withPage(issue: HealthIssue): HealthIssue {
-  const reference = seePage(issuePages[issue.kind])
-  return { ...issue, remedy: issue.remedy === null ? reference : `${issue.remedy} ${reference}` }
+function withPage(trouble: Trouble): HealthIssue {
+  const reference = seePage(`troubles/${troubleKinds[trouble.kind].page}`)
+  const remedy = trouble.remedy === null ? reference : `${formatMessage(trouble.remedy)} ${reference}`
+  return { ...trouble, sentence: formatMessage(trouble.sentence), remedy }
 }
 
 function findBlockingIssue(input: HealthInput): HealthIssue {
@@ -224,13 +210,6 @@ function blockingIssue(
 function formatChoice(dead: readonly string[], missing: number): string {
   if (missing >= dead.length) return formatList(dead, 'and')
   return missing === 1 ? formatList(dead, 'or') : `${missing} of ${formatList(dead, 'and')}`
-}
-
-/** Formats names in their natural order: `n2, n3 and n10`. */
-export function formatList(names: readonly string[], word: 'and' | 'or'): string {
-  const sorted = names.toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }))
-  const last = sorted.pop() ?? ''
-  return sorted.length === 0 ? last : `${sorted.join(', ')} ${word} ${last}`
 }
 
 type MemberIssueInput = Pick<HealthInput, 'members' | 'primary' | 'voters'>
@@ -334,13 +313,13 @@ function findFailedCommand({ members }: HealthInput): HealthIssue | null {
   }
 }
 
-function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null {
+function findClockJump({ doubtedDates: dates }: HealthInput): (Trouble & Pick<HealthIssue, 'dates'>) | null {
   if (dates === undefined) return null
   return {
     kind: 'wrong-clock',
     nodes: [],
     dates,
-    sentence: `Invoices are on hold: the clocks have jumped from ${dates.calendar} to ${dates.clock}.`,
+    sentence: withValues('Invoices are on hold: the clocks have jumped from {calendar} to {clock}.', dates),
     remedy: 'Correct the clocks, or confirm that they are right.',
   }
 }
@@ -391,36 +370,6 @@ function findOverdueBackup({ failingBackups: nodes = [] }: HealthInput): HealthI
     remedy:
       'Check that --backup-to responds and has space. ' +
       'The log says more, and each node retries every ten minutes.',
-  }
-}
-
-function findCertificateIssue({ certificate = null, self }: HealthInput): HealthIssue | null {
-  if (certificate === null || (certificate.state === 'valid' && certificate.error === null)) return null
-  const { names, source, state, expiresAt, error } = certificate
-  const isOwn = source === 'files'
-  const subject = `certificate for ${formatList(names, 'and')}${isOwn ? ` at ${self}` : ''}`
-  const day = expiresAt?.slice(0, 10)
-  const sentence = {
-    missing: `There is no ${subject} yet, so HTTPS is closed.`,
-    valid: `The ${subject} expires on ${day}${isOwn ? '' : ', and its renewal is failing'}.`,
-    expired: `The ${subject} expired on ${day}.`,
-  }[state]
-  const remedy = isOwn ? 'Replace --tls-cert-file and --tls-key-file on every host, and reload.' : error
-  return { kind: 'certificate', nodes: isOwn ? [self] : [], sentence, remedy }
-}
-
-function findAliasIssue({ aliases = [] }: HealthInput): HealthIssue | null {
-  const failing = aliases.filter(({ error }) => error !== null)
-  if (failing.length === 0) return null
-  const names = formatList(
-    failing.flatMap((alias) => alias.names),
-    'and',
-  )
-  return {
-    kind: 'alias',
-    nodes: [],
-    sentence: `The certificate for ${names} can’t be ordered.`,
-    remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias or --admin-url.`,
   }
 }
 

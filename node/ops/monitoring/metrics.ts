@@ -1,3 +1,4 @@
+import { troubleKinds } from '../../util/trouble-kinds.ts'
 import type { Collector } from '../../util/metrics.ts'
 import type { StatusReporter } from './status.ts'
 
@@ -14,8 +15,10 @@ export function statusCollector(status: StatusReporter): Collector {
     gauge('applied_index', 'The highest log index applied.', view.appliedIndex)
     gauge('halted', '1 while this node has stopped applying the log.', Number(view.halted !== null))
     gauge('feature_level', 'The cluster’s feature level.', view.upgrade.featureLevel ?? 0)
-    const hasFailed = condition.troubles.some(({ kind }) => kind === 'failed-command')
-    gauge('command_failed', '1 for a day after the rule of a command has thrown.', Number(hasFailed))
+    for (const [kind, { severity, page }] of Object.entries(troubleKinds)) {
+      const count = condition.troubles.filter((trouble) => trouble.kind === kind).length
+      gauge('troubles', 'The troubles that souk status lists, by kind.', count, { kind, severity, page })
+    }
     gauge('catalog_version', 'The version of this node’s catalog replica.', view.catalog.version)
     gauge('members', 'Members of the cluster.', members.length)
     const aliveCount = members.filter(({ alive }) => alive).length

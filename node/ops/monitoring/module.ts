@@ -1,3 +1,5 @@
+import { TroubleExchange } from './trouble-exchange.ts'
+import { watchClock, watchDisk, watchDivergences, type DiskRows, type MonitoringPorts } from './host-checks.ts'
 import type { ClusterControlService } from '../../core/cluster/control.ts'
 import { defineModule } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -7,7 +9,7 @@ import { certificatesModule } from '../certificates/module.ts'
 import { EventMonitor } from './event-monitor.ts'
 import { ClusterEvents } from './events.ts'
 import { HealthMonitor } from './health-monitor.ts'
-import { reportHeartbeat, statsHeartbeat, clusterEventsRpc } from './messages.ts'
+import { reportHeartbeat, statsHeartbeat, clusterEventsRpc, troublesHeartbeat, troublesRpc } from './messages.ts'
 import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
 import { StatsHistory } from './stats-history.ts'
@@ -18,7 +20,7 @@ function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
   return {
     view: () => status.view(),
     health: () => status.health(),
-    addHealthCheck: status.addCheck.bind(status),
+    listTroubles: () => status.listTroubles(),
     ready: () => status.ready(),
     confirmClocks: control.confirmClocks.bind(control),
     /** Finalizes the upgrade, and returns where it stands. */
@@ -42,12 +44,22 @@ function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
 export const monitoringModule = defineModule({
   name: 'monitoring',
   needs: [ordersModule, backupModule, certificatesModule],
-  fields: [reportHeartbeat, statsHeartbeat],
-  rpcs: [clusterEventsRpc],
+  local: { tables: [], meta: ['disk_samples'] },
+  localRows: ({ meta }): DiskRows => ({
+    diskSamples: {
+      get: () => meta.get('disk_samples', []),
+      set: (samples) => meta.set('disk_samples', samples),
+    },
+  }),
+  fields: [reportHeartbeat, statsHeartbeat, troublesHeartbeat],
+  rpcs: [clusterEventsRpc, troublesRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupScheduler, bucketPeers, certificates }) => {
+  create: (core, { backupDamage, backupScheduler, bucketPeers, certificates }, ports: MonitoringPorts) => {
     provideSelfReport(core)
+    watchDisk(core)
+    watchClock(core, ports)
+    watchDivergences(core)
     const status = new StatusReporter({
       ...core,
       backupDamage,
@@ -68,6 +80,7 @@ export const monitoringModule = defineModule({
       clusterEvents,
       statsHistory,
       eventMonitor,
+      troubleExchange: new TroubleExchange(core),
       healthMonitor: new HealthMonitor({ ...core, clusterEvents, status }),
     }
   },

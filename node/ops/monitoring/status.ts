@@ -1,3 +1,4 @@
+import type { Trouble } from '../../util/troubles.ts'
 import { findPulling } from '../../core/cluster/backlog.ts'
 import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
 import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
@@ -18,7 +19,7 @@ import {
   type HealthInput,
   findMemberIssues,
   type Health,
-  type HealthIssue,
+  listTroubles,
   type MemberState,
 } from './health.ts'
 import { readSelfReport } from './self-report.ts'
@@ -42,15 +43,9 @@ type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
 export class StatusReporter {
   readonly #options: StatusReporterOptions
-  readonly #checks: (() => readonly HealthIssue[])[] = []
 
   constructor(options: StatusReporterOptions) {
     this.#options = options
-  }
-
-  /** Adds a source of health issues, for a module that itself needs this one. It must be cheap. */
-  addCheck(check: () => readonly HealthIssue[]): void {
-    this.#checks.push(check)
   }
 
   /** Returns the response of `/api/cluster`. The OpenAPI document describes its fields. */
@@ -144,12 +139,21 @@ export class StatusReporter {
 
   /** Returns the cluster's health, including whether orders can be committed. */
   health(): Health {
+    return computeHealth(this.#readHealthInput())
+  }
+
+  /** Returns the troubles of `health`, with texts that can be translated. */
+  listTroubles(): Trouble[] {
+    return listTroubles(this.#readHealthInput())
+  }
+
+  #readHealthInput(): HealthInput {
     const { members, failureDetector, nodeConfig, selfId, primaryTracker, raftDriver } = this.#options
     const toVoter = (id: MemberId) => ({
       node: members.get(id)?.node ?? null,
       alive: failureDetector.alive(id),
     })
-    return computeHealth({
+    return {
       self: nodeConfig.node,
       isMember: members.selfIsMember(),
       isRemoved: members.isRemoved(selfId),
@@ -159,8 +163,6 @@ export class StatusReporter {
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),
       fault: raftDriver.unfitReason,
-      certificate: this.#options.certificates.status(),
-      aliases: this.#options.certificates.listAliases(),
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
@@ -173,9 +175,9 @@ export class StatusReporter {
         files: this.#options.backupScheduler.listAbandoned(),
       },
       backupDamage: this.#options.backupDamage.latest(),
-      added: this.#checks.flatMap((check) => check()),
+      added: this.#options.troubles.list(),
       doubtedDates: this.#findDoubtedDates(),
-    })
+    }
   }
 
   #findDoubtedDates(): HealthInput['doubtedDates'] {

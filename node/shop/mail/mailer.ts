@@ -5,7 +5,8 @@ import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, type MailContext } from './channel.ts'
-import { outcomes } from './classify.ts'
+import { watchMail } from './troubles.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { mailRunSetting, audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
@@ -27,11 +28,12 @@ export class MailService {
   #configuration: { readonly smtp: SmtpClient | null; readonly revision: number } | null = null
   #isSwitchingOn = false
 
-  constructor(context: MailContext) {
+  constructor(context: MailContext & PatiencePort) {
     this.#context = context
     this.previews = new MailPreviews(context)
     this.#channel = new MailChannel(context)
     this.#dispatcher = new Dispatcher(context, this.#channel)
+    watchMail(context, this.#channel, context.alertAfterMs)
     context.rpc.handle(mailReportRpc, async () => this.#report())
     context.rpc.handle(retryMailRpc, async () => {
       this.#dispatcher.retryNow()
@@ -80,14 +82,6 @@ export class MailService {
   canSend(): boolean {
     const { smtp, settings } = this.#context
     return smtp() !== null && settings.read(mailSetting).value.senderAddress !== null
-  }
-
-  /** On the primary, returns why and for how long all e-mails have been waiting. Otherwise null. */
-  findOutage(): { readonly problem: MailProblem; readonly forMs: number } | null {
-    const { failingMs } = this.counts()
-    const problem = failingMs > 0 ? this.#findProblem(this.#report()) : null
-    if (problem === null || outcomes[problem] !== 'unavailable') return null
-    return { problem, forMs: Math.round(failingMs) }
   }
 
   /** Asks all members about e-mail. */

@@ -1,3 +1,4 @@
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { defineModule } from '../../core/module.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
@@ -25,8 +26,9 @@ export const mailModule = defineModule({
     mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
-  create: (core, { records, settings, feed }, { smtp, mailedEvents, composeMail }: MailPorts) => {
-    const mail = new MailService({ ...core, records, settings, feed, smtp, mailedEvents, composeMail })
+  create: (core, { records, settings, feed }, ports: MailPorts & PatiencePort) => {
+ const { smtp, mailedEvents, composeMail, alertAfterMs } = ports
+    const mail = new MailService({ ...core, records, settings, feed, smtp, mailedEvents, composeMail, alertAfterMs })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

@@ -1,3 +1,4 @@
+import { watchOutbox } from './placing/troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { accountsModule } from '../accounts/module.ts'
@@ -177,6 +178,7 @@ export const ordersModule = defineModule({
     orders_pending_total: 'Orders accepted with status 202.',
   },
   create: (core, { carts, quotes }) => {
+    watchOutbox(core)
     const { outbox } = core.stores.local
     core.metrics.collect(({ gauge }) =>
       gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),

@@ -30,6 +30,20 @@ function expectThat(isTrue: boolean, otherwise: string): void {
   if (!isTrue) throw gatewayError('rejected', otherwise)
 }
 
+/** Returns a small amount that the provider takes, in minor units. */
+function chooseAmount(gateway: GuardedGateway): number {
+  const amounts = [100, 10_000, 1_000_000].map((units) => units * 10 ** gateway.currency.digits)
+  return amounts.find((amount) => gateway.canCharge(amount)) ?? amounts[0]!
+}
+
+/** Opens a session that belongs to no shop. Unless somebody gets its URL, it expires unpaid. */
+export function openTrialSession(gateway: GuardedGateway, order: string, amount = chooseAmount(gateway)): Promise<GatewaySession> {
+  // The provider only needs somewhere to send the payer.
+  const urls = { paidUrl: 'https://example.com/?paid', unpaidUrl: 'https://example.com/?unpaid' }
+  const fields = { shop, order, amount, title: 'Souk check', locale: 'en' }
+  return gateway.createSession({ ...fields, ...urls, email: null, payByMs: null }, toKey(order))
+}
+
 class GatewayCheck {
   readonly steps: CheckStep[] = []
   readonly #gateway: GuardedGateway
@@ -65,10 +79,7 @@ class GatewayCheck {
   }
 
   #createSession(order: string): Promise<GatewaySession> {
-    // The provider only needs somewhere to send the payer.
-    const urls = { paidUrl: 'https://example.com/?paid', unpaidUrl: 'https://example.com/?unpaid' }
-    const fields = { shop, order, amount: this.#options.amount, title: 'Souk check', locale: 'en' }
-    return this.#gateway.createSession({ ...fields, ...urls, email: null, payByMs: null }, toKey(order))
+    return openTrialSession(this.#gateway, order, this.#options.amount)
   }
 
   async run(): Promise<void> {

@@ -1,3 +1,5 @@
+import { FailureStreaks, generalFailures, type Operation } from './failures.ts'
+import { openTrialSession } from './check.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { dayMs } from '../../util/durations.ts'
@@ -10,18 +12,6 @@ import type { Connection, Failure } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import { getFailure, type GatewayPort } from './port.ts'
 
-type Operation =
-  | 'verify'
-  | 'amount'
-  | 'create-session'
-  | 'session'
-  | 'capture'
-  | 'expire-session'
-  | 'create-refund'
-  | 'refunds'
-  | 'disputes'
-  | 'events'
-  | 'webhook'
 type Problem = { readonly failure: Failure; readonly message: string; readonly atMs: number }
 
 /** The most concurrent calls of a gateway. Further ones fail at once, so a slow provider ties up little. */
@@ -31,10 +21,12 @@ const webhooksMax = 20
 /** The token bucket for webhooks that cause a request even if they are forged. */
 const webhookRate = { intervalMs: 1_000, burst: 100 }
 const logIntervalMs = 60_000
-/** How soon a check of the secrets is repeated that has not passed. */
+/** One failed trial session may be bad luck. */
+const failedTrialsMin = 2
+/** How soon a check follows a failure. */
 const verifyAgainMs = 30_000
-/** The failures that concern every request. Any success ends them. */
-const generalFailures: ReadonlySet<Failure> = new Set(['unreachable', 'server-error', 'unauthorized'])
+/** How often the primary checks the secrets of a gateway whose events it can't poll. */
+const verifyIdleMs = 5 * 60_000
 /**
  * How long a general failure is reported. The primary would have met it again by then. Others are reported
  * for a day.
@@ -50,7 +42,20 @@ type Instance = {
   readonly problems: Map<Operation, Problem>
   /** Null once the secrets have passed their check. */
   verifyAtMs: number | null
-  isRefused: boolean
+  verifiedAtMs: number
+  /** Why the provider has refused the secrets or the currency, until a check passes. */
+  refusal: Failure | null
+  /** When the next trial session is due. Null while sessions work. */
+  trialAtMs: number | null
+  failedTrials: number
+  readonly streaks: FailureStreaks
+  /** The kinds of the gateway's troubles in the cluster, when this node last looked. */
+  followed: readonly string[]
+}
+
+function endTrials(instance: Instance): void {
+  instance.trialAtMs = null
+  instance.failedTrials = 0
 }
 
 /** Makes this node's calls of one gateway, and remembers what fails. */
@@ -86,7 +91,7 @@ export class GatewayClient {
     if (known?.secrets === this.#port.secrets() && known.currency.code === currency.code)
       return this.#instance!
     const gateway = new GuardedGateway(this.#port, { clock, currency, nowMs: () => clusterTime.calendarMs() })
-    return (this.#instance = { gateway, problems: new Map(), verifyAtMs: 0, isRefused: false })
+    return (this.#instance = { gateway, problems: new Map(), verifyAtMs: 0, verifiedAtMs: 0, refusal: null, trialAtMs: null, failedTrials: 0, streaks: new FailureStreaks(), followed: [] })
   }
 
   /** The gateway with the current secrets. Call it through `request`. */
@@ -97,7 +102,7 @@ export class GatewayClient {
   /** Returns whether shoppers are offered the gateway, for an amount if one is given. */
   isOffered(amount?: number): boolean {
     const instance = this.#current
-    if (instance.isRefused || instance.gateway.creationError !== null) return false
+    if (instance.refusal !== null || instance.gateway.creationError !== null) return false
     try {
       return amount === undefined || instance.gateway.canCharge(amount)
     } catch (error) {
@@ -106,22 +111,76 @@ export class GatewayClient {
     }
   }
 
-  /** Checks the secrets and the currency if they are new, or in doubt. A failure is reported. */
-  async verifyIfDue(): Promise<void> {
-    const { clock, fence } = this.#context
-    if (fence.isCopy()) return
+  /** Returns what is wrong with the gateway at this node. A visitor can cause none of it. */
+  health() {
+    const { gateway, refusal, failedTrials, streaks } = this.#current
+    return {
+      refusal: refusal ?? getFailure(gateway.creationError),
+      isCheckoutFailing: failedTrials >= failedTrialsMin,
+      lasting: streaks.listLasting(this.#context.clock.monotonicMs()),
+    }
+  }
+
+  /**
+   * Checks the secrets and the currency if they are new or in doubt, and opens a trial session after a
+   * shopper's has failed. Each check is repeated until it passes.
+   */
+  async checkIfDue(): Promise<void> {
+    if (this.#context.fence.isCopy()) return
     const instance = this.#current
+    this.#followOthers(instance)
+    await this.#verifyIfDue(instance)
+    if (instance === this.#current && instance.refusal === null) await this.#trySessionIfDue(instance)
+  }
+
+  /** Repeats a check that has failed at another member, so that its trouble outlives that member. */
+  #followOthers(instance: Instance): void {
+    const kinds = this.#context.troubles.list().flatMap(({ kind, subject }) => (subject === this.id ? kind : []))
+    for (const kind of kinds.filter((one) => !instance.followed.includes(one))) {
+      if (kind === 'gateway-refused' || kind === 'gateway-down') instance.verifyAtMs ??= 0
+      if (kind !== 'checkout-failing') continue
+      instance.trialAtMs ??= 0
+      instance.failedTrials = Math.max(instance.failedTrials, failedTrialsMin - 1)
+    }
+    instance.followed = kinds
+  }
+
+  async #verifyIfDue(instance: Instance): Promise<void> {
+    const { clock, log } = this.#context
     const { traits, creationError } = instance.gateway
     if (!traits.canVerify && creationError === null) return
-    if (clock.monotonicMs() < (instance.verifyAtMs ?? Infinity)) return
+    // Polling the events finds a revoked key without using more of the provider's quota.
+    const idleAtMs = !traits.listsNotices && log.isPrimary() ? instance.verifiedAtMs + verifyIdleMs : Infinity
+    if (clock.monotonicMs() < (instance.verifyAtMs ?? idleAtMs)) return
     try {
       await this.request('verify', (gateway) => gateway.verify())
       instance.verifyAtMs = null
-      instance.isRefused = false
+      instance.verifiedAtMs = clock.monotonicMs()
+      instance.refusal = null
     } catch (error) {
       if (!isSoukError(error)) throw error
       instance.verifyAtMs = clock.monotonicMs() + verifyAgainMs
-      instance.isRefused ||= getFailure(error) === 'unauthorized' || getFailure(error) === 'currency'
+      const failure = getFailure(error)
+      if (failure === 'unauthorized' || failure === 'currency') instance.refusal = failure
+    }
+  }
+
+  /**
+   * A shopper's session may fail because of what they have entered. A trial session has none of that, and
+   * shows the recovery without waiting for the next shopper.
+   */
+  async #trySessionIfDue(instance: Instance): Promise<void> {
+    const { clock, random } = this.#context
+    if (clock.monotonicMs() < (instance.trialAtMs ?? Infinity)) return
+    const order = `check-${Buffer.from(random.bytes(8)).toString('hex')}`
+    try {
+      await this.request('create-session', (gateway) => openTrialSession(gateway, order))
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      const failure = getFailure(error)
+      if (failure === 'amount') return endTrials(instance)
+      instance.trialAtMs = clock.monotonicMs() + verifyAgainMs
+      if (failure !== null) instance.failedTrials += 1
     }
   }
 
@@ -140,17 +199,33 @@ export class GatewayClient {
       if (changesOldPayments.has(operation) && (await fence.permit()) !== null)
         throw overloaded('another cluster has replaced this one')
       const result = await send(instance.gateway)
-      for (const [other, { failure }] of instance.problems)
-        if (other === operation || generalFailures.has(failure)) instance.problems.delete(other)
+      this.#recordSuccess(instance, operation)
       return result
     } catch (error) {
       metrics.add('payment_requests_failed_total')
       this.#remember(instance, operation, error)
-      if (getFailure(error) === 'unauthorized') instance.verifyAtMs ??= 0
+      this.#scheduleChecks(instance, operation, getFailure(error))
       throw error
     } finally {
       this.#requests -= 1
     }
+  }
+
+  #recordSuccess(instance: Instance, operation: Operation): void {
+    // Such a call has not reached the provider, so it proves nothing.
+    if (operation === 'events' && !instance.gateway.traits.listsNotices) return
+    for (const [other, { failure }] of instance.problems)
+      if (other === operation || generalFailures.has(failure)) instance.problems.delete(other)
+    instance.streaks.recordSuccess(operation)
+    if (operation === 'create-session') endTrials(instance)
+  }
+
+  #scheduleChecks(instance: Instance, operation: Operation, failure: Failure | null): void {
+    if (failure === null || failure === 'amount') return
+    const soonMs = this.#context.clock.monotonicMs() + verifyAgainMs
+    if (failure === 'unauthorized' && instance.refusal === null) instance.verifyAtMs = 0
+    if (generalFailures.has(failure)) instance.verifyAtMs ??= soonMs
+    if (operation === 'create-session') instance.trialAtMs ??= soonMs
   }
 
   /**
@@ -192,11 +267,12 @@ export class GatewayClient {
     }
   }
 
-  #remember({ problems }: Instance, operation: Operation, error: unknown): void {
+  #remember({ problems, streaks }: Instance, operation: Operation, error: unknown): void {
     const failure = getFailure(error)
     if (failure === null || !isSoukError(error)) return
     const { message } = error
     problems.set(operation, { failure, message, atMs: this.#context.clock.wallMs() })
+    streaks.recordFailure(operation, failure, this.#context.clock.monotonicMs())
     const fields = { gateway: this.id, operation, failure, reason: message }
     this.#log.log('warn', fields, 'a request to a payment provider failed', failure)
   }

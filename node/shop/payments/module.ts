@@ -1,3 +1,4 @@
+import { watchPayments } from './troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { ordersModule } from '../orders/module.ts'
@@ -137,6 +138,7 @@ export const paymentsModule = defineModule({
       hasProvider: () => gateways.list().length > 0 || hasPage(),
       canCharge: (amount) => gateways.listOffered(amount).length > 0 || hasPage(),
     })
+    watchPayments(core, clients, payments)
     quotes.setPayableCheck((purchase) => payments.isPayable(purchase))
     return { payments, gateways, refunds: new RefundService(core, orders, gateways) }
   },

@@ -112,16 +112,21 @@ export class PaymentsTable {
     return this.#connection.all(sql, gateway, after, limit)
   }
 
+  /** Returns the gateways that have open orders. */
+  listOpenGateways(): string[] {
+    const next = 'SELECT gateway FROM payment_open WHERE gateway > ? ORDER BY gateway LIMIT 1'
+    const gateways: string[] = []
+    for (;;) {
+      const gateway = this.#connection.one<{ gateway: string }>(next, gateways.at(-1) ?? '')?.gateway
+      if (gateway === undefined) return gateways
+      gateways.push(gateway)
+    }
+  }
+
   /** Counts the open orders of each gateway that has any, up to 10,000 each. */
   countOpen(): { gateway: string; count: number }[] {
-    const next = 'SELECT gateway FROM payment_open WHERE gateway > ? ORDER BY gateway LIMIT 1'
     const count = 'SELECT count(*) FROM (SELECT 1 FROM payment_open WHERE gateway = ? LIMIT 10000)'
-    const counts: { gateway: string; count: number }[] = []
-    for (;;) {
-      const gateway = this.#connection.one<{ gateway: string }>(next, counts.at(-1)?.gateway ?? '')?.gateway
-      if (gateway === undefined) return counts
-      counts.push({ gateway, count: this.#connection.numbers(count, gateway)[0]! })
-    }
+    return this.listOpenGateways().map((gateway) => ({ gateway, count: this.#connection.numbers(count, gateway)[0]! }))
   }
 
   /** Returns the latest orders that have an open dispute. */

@@ -140,7 +140,7 @@ export class GatewayService {
   start(): void {
     for (const reconciler of this.#active) {
       new Poller(this.#context, reconciler).start()
-      const verify = () => reconciler.client.verifyIfDue()
+      const verify = () => reconciler.client.checkIfDue()
       repeatingTask(this.#context, verifyIntervalMs, verify, 'failed to check the secrets of a gateway')
     }
     watchRemovedGateways(this.#context, (gateway) => this.#find(gateway) !== undefined)

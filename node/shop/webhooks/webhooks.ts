@@ -1,3 +1,5 @@
+import type { PatiencePort } from '../events/delivery/failing.ts'
+import { watchWebhooks } from './troubles.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -30,7 +32,7 @@ export class WebhookService {
   readonly #channel: WebhookChannel
   readonly #dispatcher: Dispatcher<ReceiverResponse>
 
-  constructor(context: WebhookContext) {
+  constructor(context: WebhookContext & PatiencePort) {
     this.#context = context
     const disable = async (name: string, why: string): Promise<void> => {
       const disabled = { at: formatInstant(context.clusterTime.calendarMs()), why }
@@ -38,6 +40,7 @@ export class WebhookService {
     }
     this.#channel = new WebhookChannel({ ...context, disable })
     this.#dispatcher = new Dispatcher(context, this.#channel)
+    watchWebhooks(context, this.#channel, context.alertAfterMs)
     context.records.onChange(() =>
       this.#channel.history.retainOnly(new Set(this.#all().map(({ name }) => name))),
     )

@@ -144,6 +144,8 @@ export class Host {
   install: ((stores: OpenedStores) => void) | null = null
   /** The CPU load that it reports. */
   loadPercent = 5
+  /** The share of its disk that it reports as free. */
+  freeDiskShare = 0.5
   #disks = 1
   /** Whether a graceful stop is in progress. A start requested meanwhile is deferred until it ends. */
   #stopping = false
@@ -254,7 +256,7 @@ export class Host {
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
-      diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
+      diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes * this.freeDiskShare, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
       download: (url) => network.imageHosts.download(url, clock),

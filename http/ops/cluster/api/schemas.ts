@@ -6,6 +6,7 @@ import { nodeResponse, timeField, responseObject } from '../../../core/routes/re
 const healthProblemSchema = z.object({
   kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),
   nodes: z.array(z.string()).describe('The nodes that are affected or must be started'),
+  subject: z.string().optional().describe('What it concerns, such as the name of a webhook or a gateway'),
   sentence: z.string(),
   remedy: z.string().nullable(),
   dates: z

@@ -76,12 +76,13 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   return findings
 }
 
-/** The problems with e-mails, on the dashboard. */
+/** The problems with single e-mails, on the dashboard. While all fail, it lists that trouble instead. */
 export const mailProblems = dashboardProblems.fill({
   position: 40,
   permission: 'finances:read',
   async render({ shop }) {
-    const { mail } = shop.node
+    const { mail, troubles } = shop.node
+    if (troubles.list().some(({ kind }) => kind === 'mail-failing')) return []
     const status = mail.isOn() ? await bestEffort(mail.status(), dashboardTimeoutMs) : null
     const problems = status === null ? [] : listMailProblems(status, shop.now())
     return problems.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy))

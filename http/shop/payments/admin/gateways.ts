@@ -208,9 +208,16 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
   </div>`
 }
 
-/** The problems with gateways, on the dashboard. */
+/** Leaves out the failed requests of each gateway that has a trouble, which the dashboard lists already. */
+function omitTroubles({ node }: AppContext, status: GatewayStatus): GatewayStatus {
+  const troubled = new Set(node.troubles.list().map(({ subject }) => subject))
+  const omit = (one: Connection): Connection => (troubled.has(one.gateway) ? { ...one, problems: [] } : one)
+  return { ...status, nodes: status.nodes.map((one) => ({ ...one, gateways: one.gateways.map(omit) })) }
+}
+
+/** What staff should know about gateways besides their troubles, on the dashboard. */
 export const gatewayProblems = dashboardProblems.fill({
   position: 10,
   permission: 'finances:read',
-  render: async ({ shop }) => listProblems(shop, await shop.node.gateways.status()),
+  render: async ({ shop }) => listProblems(shop, omitTroubles(shop, await shop.node.gateways.status())),
 })

@@ -91,7 +91,7 @@ test('the records that a new version rejects are reported, until staff correct o
   await expect.poll(listTroubles).toMatchObject([{ kind: 'extension-records', sentence }])
   expect((await fetchFrom(apps[1]!, '/notes')).json).toEqual([])
   expect((await after!.get(path)).text).toMatch(/have changed: 2.*notes\/a\/edit/s)
-  expect((await before!.get('/admin')).text).toContain('The extension test has a problem')
+  expect((await before!.get('/admin')).text).toContain('The extension test can’t read')
   expect((await before!.get('/admin/extensions')).text).toContain('Invalid records: 2')
 
   const form = readFormFields((await after!.get(`${path}/a/edit`)).text, 'settings-form')

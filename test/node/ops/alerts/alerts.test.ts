@@ -176,7 +176,7 @@ test('a trouble that only one node sees is told once, and fails the probe of eve
     sentence: 'It expired.',
     remedy: 'Replace it.',
   } as const
-  n3.api.cluster.addHealthCheck(() => (isPresent ? [issue] : []))
+  n3.api.troubles.add(() => (isPresent ? [issue] : []))
   expect(await settle(2 * settleMs)).toEqual(['Alert: It expired'])
   expect(n1.api.alerts.hasTrouble()).toBe(true)
   isPresent = false
@@ -199,7 +199,7 @@ test('an SMTP server that stops the shop’s e-mails is a trouble, which the mon
   const { cluster, smtp, countPings, n1 } = await begin(1)
   smtp.isDown = true
   await sell(cluster)
-  await cluster.runFor(11 * 60_000)
+  await cluster.runFor(2 * settleMs)
   expect(listKinds(n1)).toEqual(['mail-failing', 'alerts-failing'])
   expect(countPings()).toBe(0)
 })

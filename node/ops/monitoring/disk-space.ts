@@ -1,0 +1,103 @@
+/** Warns before a disk is full. All hosts store the same data, so failover does not help when they fill up. */
+
+import type { DiskSpace } from '../../util/clock.ts'
+import { dayMs, hourMs, minuteMs } from '../../util/durations.ts'
+import { withValues, type Message } from '../../util/message.ts'
+import type { Trouble } from '../../util/troubles.ts'
+
+/** The free space of the last days, oldest first. Times are cluster time, which a wrong clock can't move. */
+export type DiskSamples = readonly (readonly [atMs: number, freeBytes: number])[]
+
+const sampleIntervalMs = 10 * minuteMs
+/**
+ * A trend counts if the disk has filled in each of the last three steps, so one large import is none. The
+ * shorter the steps, the less far it is extrapolated.
+ */
+const trends = [
+  { stepMs: sampleIntervalMs, horizonMs: 6 * hourMs },
+  { stepMs: 2 * hourMs, horizonMs: 3 * dayMs },
+  { stepMs: dayMs, horizonMs: 7 * dayMs },
+]
+const stepCount = 3
+const samplesMax = stepCount * (dayMs / sampleIntervalMs + 1) + 1
+/** A warning ends only with this much more space, or time, than it began with. */
+const hysteresis = { space: 1.2, time: 2 }
+
+/** Returns the space that should stay free: 10 GB, but between 5% and 10% of the disk. */
+function computeReserveBytes(sizeBytes: number): number {
+  return Math.min(Math.max(10e9, 0.05 * sizeBytes), 0.1 * sizeBytes)
+}
+
+/** Returns the bytes per millisecond by which the disk has filled in each step, or null without samples. */
+function listRates(samples: DiskSamples, now: DiskSamples[number], stepMs: number): number[] | null {
+  const rates: number[] = []
+  let later = now
+  while (rates.length < stepCount) {
+    const [laterMs, laterBytes] = later
+    const earlier = samples.findLast(([atMs]) => atMs <= laterMs - stepMs)
+    if (earlier === undefined) return null
+    rates.push((earlier[1] - laterBytes) / (laterMs - earlier[0]))
+    later = earlier
+  }
+  return rates
+}
+
+/** Follows the free space of one node's disk. It reads no clock. */
+export class DiskForecast {
+  readonly #node: string
+  readonly #save: (samples: DiskSamples) => void
+  #samples: DiskSamples
+  #isLow = false
+  #isFilling = false
+
+  /** `samples` are those that `save` was last called with, so that a restart does not forget the trend. */
+  constructor(node: string, samples: DiskSamples, save: (samples: DiskSamples) => void) {
+    this.#node = node
+    this.#samples = samples
+    this.#save = save
+  }
+
+  /** Records a reading, and returns a trouble if the disk is nearly full, or will be full within days. */
+  check({ freeBytes, sizeBytes }: DiskSpace, nowMs: number): Trouble[] {
+    this.#record(freeBytes, nowMs)
+    const fullInMs = this.#forecast(freeBytes, nowMs)
+    this.#isFilling = fullInMs !== Infinity
+    this.#isLow = freeBytes < computeReserveBytes(sizeBytes) * (this.#isLow ? hysteresis.space : 1)
+    if (!this.#isLow && !this.#isFilling) return []
+    const sentence = this.#describe(Math.round(100 * (1 - freeBytes / sizeBytes)), fullInMs)
+    const remedy = 'Free up space, or enlarge the disk. Orders stop when most hosts have none left.'
+    return [{ kind: 'disk-low', nodes: [this.#node], sentence, remedy }]
+  }
+
+  #describe(percent: number, fullInMs: number): Message {
+    const values = { node: this.#node, percent }
+    if (fullInMs === Infinity) return withValues('The disk of {node} is {percent}% full.', values)
+    if (fullInMs > 2 * dayMs) {
+      const days = Math.ceil(fullInMs / dayMs)
+      return withValues('The disk of {node} is {percent}% full, and fills up within {days} days.', { ...values, days })
+    }
+    const hours = Math.max(1, Math.ceil(fullInMs / hourMs))
+    return withValues('The disk of {node} is {percent}% full, and fills up within {hours} h.', { ...values, hours })
+  }
+
+  #record(freeBytes: number, nowMs: number): void {
+    const [lastMs = -Infinity] = this.#samples.at(-1) ?? []
+    if (Math.abs(nowMs - lastMs) < sampleIntervalMs) return
+    // A recovery can set cluster time back.
+    const earlier = this.#samples.filter(([atMs]) => atMs < nowMs)
+    this.#samples = [...earlier, [nowMs, freeBytes] as const].slice(-samplesMax)
+    if (earlier.length > 0) this.#save(this.#samples)
+  }
+
+  /** Returns the time until the disk is full, or Infinity if no trend gets there within its horizon. */
+  #forecast(freeBytes: number, nowMs: number): number {
+    const forecasts = trends.map(({ stepMs, horizonMs }) => {
+      const rates = listRates(this.#samples, [nowMs, freeBytes], stepMs) ?? [0]
+      // One quiet step, such as a Sunday, does not end a warning.
+      const rate = this.#isFilling ? rates.reduce((sum, one) => sum + one) / stepCount : Math.min(...rates)
+      const limitMs = horizonMs * (this.#isFilling ? hysteresis.time : 1)
+      return freeBytes < rate * limitMs ? freeBytes / rate : Infinity
+    })
+    return Math.min(...forecasts)
+  }
+}

@@ -1,0 +1,42 @@
+import { minuteMs } from '../../util/durations.ts'
+import { withValues } from '../../util/message.ts'
+import type { Progress } from '../events/delivery/delivery.ts'
+import { listFailingReaders } from '../events/delivery/failing.ts'
+import type { MailChannel, MailContext } from './channel.ts'
+import { outcomes } from './classify.ts'
+import { toAudience } from './readers.ts'
+import type { MailProblem } from './status.ts'
+
+/** How long a former primary reports the cause that it knew. By then the next one has made its own attempts. */
+const handOverMs = minuteMs
+/** A server that refuses this many e-mails by its policy, and accepts none, has blocked the shop's account. */
+const refusedMailsMin = 3
+
+/**
+ * Returns why a reader's e-mails fail, or null if that may be due to their recipients. Anybody can order with
+ * an address that the server defers, and must not raise an alert that way.
+ */
+function findCause(channel: MailChannel, { name, active, deferredCount }: Progress): MailProblem | null {
+  const audience = toAudience(name)
+  const latest = channel.history
+    .list(audience)
+    .find(({ event, problem }) => event !== null && problem !== 'recipient' && problem !== 'limit')
+  const problem = latest?.problem ?? null
+  if (problem === null || outcomes[problem] === 'unavailable' || audience === 'merchant') return problem
+  return problem !== 'deferred' && active.length + deferredCount >= refusedMailsMin ? problem : null
+}
+
+/** Reports e-mails that have been failing for `afterMs`. */
+export function watchMail(context: MailContext, channel: MailChannel, afterMs: number): void {
+  const { clock, log, troubles } = context
+  let known: { readonly cause: MailProblem; readonly atMs: number } | null = null
+  troubles.addLocal(() => {
+    const failing = listFailingReaders(context, channel, afterMs)
+    const [cause] = log.isPrimary() ? failing.flatMap((reader) => findCause(channel, reader) ?? []) : []
+    if (cause !== undefined) known = { cause, atMs: clock.monotonicMs() }
+    if (failing.length === 0 || known === null || clock.monotonicMs() - known.atMs > handOverMs) return []
+    const sentence = withValues('The shop’s e-mails are not being sent ({cause}).', { cause: known.cause })
+    const remedy = 'Open /admin/mail, which says what to correct. They are sent as soon as that is done.'
+    return [{ kind: 'mail-failing', nodes: [], sentence, remedy }]
+  })
+}

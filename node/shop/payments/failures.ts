@@ -1,0 +1,58 @@
+import { minuteMs } from '../../util/durations.ts'
+import type { Failure } from './payment.ts'
+
+/** A kind of call to a gateway. */
+export type Operation =
+  | 'verify'
+  | 'amount'
+  | 'create-session'
+  | 'session'
+  | 'capture'
+  | 'expire-session'
+  | 'create-refund'
+  | 'refunds'
+  | 'disputes'
+  | 'events'
+  | 'webhook'
+
+/** The failures that concern every request. */
+export const generalFailures: ReadonlySet<Failure> = new Set(['unreachable', 'server-error', 'unauthorized'])
+
+type Streak = { readonly failure: Failure; readonly count: number; readonly sinceMs: number; readonly atMs: number }
+
+/** A call keeps failing once it has failed this often in a row, over this long. */
+const lasting = { countMin: 3, durationMsMin: minuteMs }
+/** The primary repeats a failed call within five minutes, so an older failure no longer matters. */
+const forgetAfterMs = 11 * minuteMs
+
+/** A visitor can forge a webhook, choose an amount, or pay with an account that the provider declines. */
+function canVisitorCause(operation: Operation, failure: Failure): boolean {
+  if (operation === 'webhook' || operation === 'create-session' || failure === 'amount') return true
+  return (operation === 'session' || operation === 'capture') && (failure === 'missing' || failure === 'rejected')
+}
+
+/** Finds the calls to one gateway that keep failing. All times are monotonic. */
+export class FailureStreaks {
+  readonly #streaks = new Map<Operation, Streak>()
+
+  recordFailure(operation: Operation, failure: Failure, atMs: number): void {
+    if (canVisitorCause(operation, failure)) return
+    const last = this.#streaks.get(operation)
+    const { count, sinceMs } = last && atMs - last.atMs < forgetAfterMs ? last : { count: 0, sinceMs: atMs }
+    this.#streaks.set(operation, { failure, count: count + 1, sinceMs, atMs })
+  }
+
+  /** The end of an outage ends what it has caused, because this node may have no reason to repeat those calls. */
+  recordSuccess(operation: Operation): void {
+    const wasDown = this.#streaks.has('verify')
+    for (const [other, { failure }] of this.#streaks)
+      if (other === operation || (wasDown && generalFailures.has(failure))) this.#streaks.delete(other)
+  }
+
+  listLasting(nowMs: number): { operation: Operation; failure: Failure }[] {
+    return [...this.#streaks].flatMap(([operation, { failure, count, sinceMs, atMs }]) => {
+      const hasLasted = count >= lasting.countMin && atMs - sinceMs >= lasting.durationMsMin
+      return hasLasted && nowMs - atMs < forgetAfterMs ? { operation, failure } : []
+    })
+  }
+}

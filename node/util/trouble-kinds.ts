@@ -1,0 +1,77 @@
+/** Every kind of trouble, and how the status, the dashboard, the alerts and the metric treat it. */
+
+type Traits = {
+  /**
+   * `critical` costs sales or data now, and `warning` will if nobody acts. `info` is normal for a while, as
+   * when a host joins, so the dashboard omits it and its alert waits longer.
+   */
+  readonly severity: 'critical' | 'warning' | 'info'
+  /** The page in docs/operating/troubles/ that says what to do. */
+  readonly page: string
+  /**
+   * True if `souk status --wait` does not wait for its end, because a restart doesn't make it worse. A
+   * refused key, for example, must not hold up the rolling restart that brings the new one.
+   */
+  readonly allowsRestart?: true
+}
+
+const kinds = {
+  'not-a-member': { severity: 'critical', page: 'not-ready' },
+  'no-majority': { severity: 'critical', page: 'quorum-lost' },
+  'faulty-voter': { severity: 'critical', page: 'no-primary' },
+  electing: { severity: 'critical', page: 'no-primary' },
+  'second-shop': { severity: 'critical', page: 'two-shops' },
+  'no-payment-method': { severity: 'critical', page: 'payments-failing', allowsRestart: true },
+  'gateway-refused': { severity: 'critical', page: 'payments-failing', allowsRestart: true },
+  'gateway-down': { severity: 'critical', page: 'payments-failing', allowsRestart: true },
+  'checkout-failing': { severity: 'critical', page: 'payments-failing', allowsRestart: true },
+  'port-closed': { severity: 'critical', page: 'port-closed' },
+  'wrong-clock': { severity: 'warning', page: 'clock-jump' },
+  'storage-failed': { severity: 'critical', page: 'deleted-files' },
+  dead: { severity: 'warning', page: 'dead-node' },
+  silent: { severity: 'warning', page: 'dead-node' },
+  'disk-full': { severity: 'critical', page: 'full-disk' },
+  halted: { severity: 'critical', page: 'not-ready' },
+  damaged: { severity: 'critical', page: 'damaged-data' },
+  'no-route': { severity: 'warning', page: 'cut-link' },
+  'orders-pending': { severity: 'critical', page: 'orders-pending' },
+  stopped: { severity: 'warning', page: 'dead-node' },
+  behind: { severity: 'warning', page: 'replication-behind' },
+  'few-disks': { severity: 'warning', page: 'replication-behind' },
+  overloaded: { severity: 'warning', page: 'shopper-errors' },
+  'cut-link': { severity: 'warning', page: 'cut-link' },
+  'few-voters': { severity: 'info', page: 'replication-behind' },
+  'backup-damaged': { severity: 'warning', page: 'backup-damaged' },
+  'backup-behind': { severity: 'warning', page: 'backup-failing' },
+  'backup-overdue': { severity: 'warning', page: 'backup-failing' },
+  'backup-abandoned': { severity: 'warning', page: 'other-backups', allowsRestart: true },
+  unavailable: { severity: 'critical', page: 'missing-images' },
+  replicating: { severity: 'info', page: 'replication-behind' },
+  certificate: { severity: 'warning', page: 'no-certificate' },
+  alias: { severity: 'warning', page: 'no-certificate', allowsRestart: true },
+  'disk-low': { severity: 'warning', page: 'full-disk', allowsRestart: true },
+  'payments-failing': { severity: 'warning', page: 'payments-failing', allowsRestart: true },
+  'mail-failing': { severity: 'warning', page: 'email-failing', allowsRestart: true },
+  'webhook-failing': { severity: 'warning', page: 'webhook-failing', allowsRestart: true },
+  'clock-skew': { severity: 'warning', page: 'clock-skew', allowsRestart: true },
+  'alerts-failing': { severity: 'warning', page: 'alerts-failing', allowsRestart: true },
+  'heartbeat-failing': { severity: 'warning', page: 'alerts-failing', allowsRestart: true },
+  'reload-failed': { severity: 'warning', page: 'does-not-start' },
+  'settings-differ': { severity: 'warning', page: 'settings-differ', allowsRestart: true },
+  'extension-failing': { severity: 'warning', page: 'extension-failing', allowsRestart: true },
+  'extension-records': { severity: 'warning', page: 'extension-failing', allowsRestart: true },
+  'failed-command': { severity: 'critical', page: 'failed-command', allowsRestart: true },
+  'data-diverged': { severity: 'warning', page: 'damaged-data', allowsRestart: true },
+  'backup-repaired': { severity: 'warning', page: 'backup-damaged', allowsRestart: true },
+} satisfies Record<string, Traits>
+
+/** The stable code of a trouble. */
+export type TroubleKind = keyof typeof kinds
+
+/** The kinds, in the order in which the status lists them. */
+export const troubleKinds: Readonly<Record<TroubleKind, Traits>> = kinds
+
+/** Returns whether this release knows a kind. A node of a later release may report others. */
+export function isTroubleKind(kind: string): kind is TroubleKind {
+  return Object.hasOwn(kinds, kind)
+}

@@ -1,0 +1,91 @@
+// @module-tag quick
+
+/** The troubles that modules register: who sees them, and when they end. */
+
+import { expect, test } from 'vitest'
+import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { minuteMs } from '../../../../node/util/durations.ts'
+import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
+import { listKinds, waitForKinds } from '../../../fixtures/troubles.ts'
+import { sell } from '../backup/bucket-shop.ts'
+
+const alertAfterMs = 5_000
+const webhook = { url: 'https://books.test/secret-path', events: [], isOn: true }
+
+test('every node lists a refused key, a dead webhook and a low disk, across a failover', async () => {
+  const stripe = new StripeConnection()
+  await stripe.gateway.load()
+  const cluster = await stockedCluster(3, { alertAfterMs, stripe: stripe.gateway })
+  const primary = cluster.primary!
+  const other = cluster.hosts.find((host) => host !== primary)!
+  cluster.network.receivers.set(webhook.url, () => ({ status: 503, text: 'secret-response' }))
+  await cluster.run(other.api.webhooks.save('books', webhook))
+  await cluster.run(changeCatalog(other))
+  stripe.useKey('sk_test_secret')
+  other.freeDiskShare = 0.02
+  const kinds = ['no-payment-method', 'gateway-refused', 'disk-low', 'webhook-failing']
+  await waitForKinds(cluster, kinds)
+  for (const { api } of cluster.hosts) {
+    expect(api.alerts.hasTrouble()).toBe(true)
+    expect(api.cluster.ready().ready).toBe(true)
+    expect(JSON.stringify(api.cluster.view())).not.toMatch(/secret|books\.test|Invalid API Key/)
+  }
+
+  primary.kill()
+  for (let step = 0; step < 20; step += 1) {
+    await cluster.runFor(500)
+    for (const host of cluster.up) expect(listKinds(host)).toEqual(expect.arrayContaining(kinds))
+  }
+
+  primary.start()
+  stripe.useKey(stripe.account.key)
+  other.freeDiskShare = 0.5
+  cluster.network.receivers.set(webhook.url, () => ({ status: 200, text: '' }))
+  await waitForKinds(cluster, [])
+})
+
+test('a trouble of the shop outlives its reporter for a while, and one of its host does not', async () => {
+  const cluster = await stockedCluster(3)
+  const reporter = cluster.host('n3')
+  reporter.api.troubles.addLocal(() => {
+    throw new Error('a broken check hides no other')
+  })
+  reporter.api.troubles.addLocal(() => [{ kind: 'mail-failing', nodes: [], sentence: 'No.', remedy: null }])
+  reporter.setClock(10 * minuteMs)
+  await waitForKinds(cluster, ['mail-failing', 'clock-skew'])
+  expect(cluster.host('n1').api.cluster.health().troubles[1]?.sentence).toBe(
+    'The clock of n3 differs by 10 min from the other hosts.',
+  )
+  reporter.kill()
+  await waitForKinds(cluster, ['dead', 'mail-failing'])
+  await waitForKinds(cluster, ['dead'])
+})
+
+test('the retries of one rejected event are no trouble once the webhook has accepted another', async () => {
+  const cluster = await stockedCluster(1, { alertAfterMs })
+  const host = cluster.host('n1')
+  cluster.network.receivers.set(webhook.url, ({ body }) => ({ status: body.includes('order.placed') ? 400 : 200, text: '' }))
+  await cluster.run(host.api.webhooks.save('books', { ...webhook, events: ['order', 'product'] }))
+  await sell(cluster)
+  await waitForKinds(cluster, ['webhook-failing'])
+  await cluster.run(changeCatalog(host))
+  await cluster.runFor(minuteMs)
+  expect(host.api.webhooks.counts().failingMs).toBeGreaterThan(2 * alertAfterMs)
+  expect(listKinds(host)).toEqual([])
+})
+
+test.each([
+  { response: { failedAt: 'recipient', status: 450, text: '450 4.1.2 no such domain' }, isTrouble: false },
+  { response: { failedAt: 'message', status: 554, text: '554 sending is paused' }, isTrouble: true },
+] as const)('e-mails that get $response.text are a trouble: $isTrouble', async ({ response, isTrouble }) => {
+  const cluster = await stockedCluster(1, { alertAfterMs })
+  const host = cluster.host('n1')
+  cluster.network.hasSmtp = () => true
+  cluster.network.mailServer.refuse = ({ to }) => (to.startsWith('merchant') ? null : response)
+  await cluster.run(host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })))
+  await cluster.poll('e-mail is on', () => host.api.mail.isOn())
+  for (let count = 0; count < 3; count += 1) await sell(cluster)
+  await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
+  expect(listKinds(host).includes('mail-failing')).toBe(isTrouble)
+})

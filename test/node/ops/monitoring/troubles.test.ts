@@ -2,7 +2,9 @@
 
 /** The troubles that modules register: who sees them, and when they end. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { noPrimary } from '../../../../node/util/timing.ts'
+import { Customer } from '../../shop/orders/customer.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -88,4 +90,15 @@ test.each([
   for (let count = 0; count < 3; count += 1) await sell(cluster)
   await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
   expect(listKinds(host).includes('mail-failing')).toBe(isTrouble)
+})
+
+test('an order that stays pending although there is a primary is a trouble until it commits', async () => {
+  const cluster = await stockedCluster(1)
+  const customer = new Customer(cluster, 1)
+  await customer.add()
+  const propose = vi.spyOn(customer.home.parts.log, 'propose').mockRejectedValue(noPrimary('it was lost'))
+  await customer.place('key')
+  await waitForKinds(cluster, ['orders-pending', 'replicating'])
+  propose.mockRestore()
+  await waitForKinds(cluster, [])
 })

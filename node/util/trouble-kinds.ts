@@ -43,7 +43,7 @@ const kinds = {
   'few-voters': { severity: 'info', page: 'replication-behind' },
   'backup-damaged': { severity: 'warning', page: 'backup-damaged' },
   'backup-behind': { severity: 'warning', page: 'backup-failing' },
-  'backup-overdue': { severity: 'warning', page: 'backup-failing' },
+  'backup-unshared': { severity: 'warning', page: 'backup-failing' },
   'backup-abandoned': { severity: 'warning', page: 'other-backups', allowsRestart: true },
   unavailable: { severity: 'critical', page: 'missing-images' },
   replicating: { severity: 'info', page: 'replication-behind' },

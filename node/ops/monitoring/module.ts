@@ -55,7 +55,7 @@ export const monitoringModule = defineModule({
   rpcs: [clusterEventsRpc, troublesRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupScheduler, bucketPeers, certificates }, ports: MonitoringPorts) => {
+  create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }, ports: MonitoringPorts) => {
     provideSelfReport(core)
     watchDisk(core)
     watchClock(core, ports)
@@ -63,7 +63,7 @@ export const monitoringModule = defineModule({
     const status = new StatusReporter({
       ...core,
       backupDamage,
-      backupScheduler,
+      backupDirectory,
       bucketPeers,
       certificates,
     })

@@ -52,22 +52,18 @@ export type S3Flags = FlagValues<typeof s3Flags>
 export const backupFlags = {
   'backup-to': {
     value: 'DIR_OR_URL',
-    help:
-      's3://BUCKET/PREFIX for continuous backup, or a directory for scheduled backups, ' +
-      'preferably on another disk',
+    help: 'where to back up continuously: s3://BUCKET/PREFIX, or a directory that all hosts share',
     optional: true,
   },
   'backup-every': {
     value: 'TIME',
-    help: 'interval of full backups, which one of the nodes with --backup-to takes (default 1h)',
+    help: 'interval of backups, which add the carts to the log; most are differential (default 1h)',
     schema: duration,
     optional: true,
   },
   'backup-keep': {
     value: 'N',
-    help:
-      'full backups to retain; older ones are deleted once a new one is complete ' +
-      `(default ${keepDefault})`,
+    help: 'backups to retain, with the full ones and the log that they need ' + `(default ${keepDefault})`,
     schema: wholeNumber(1, 100_000),
     optional: true,
   },

@@ -1,6 +1,6 @@
-import { isTroubleKind, troubleKinds } from '../../node/util/trouble-kinds.ts'
 import type { ClusterView, MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { formatDuration } from '../../node/util/durations.ts'
+import { isTroubleKind, troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'

@@ -2,8 +2,8 @@
  * Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction.
  */
 
-import { TroubleRegistry } from '../util/troubles.ts'
 import type { Environment } from '../util/environment.ts'
+import { TroubleRegistry } from '../util/troubles.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
 import { ChangeStreams } from './cluster/changes.ts'

@@ -1,6 +1,5 @@
 /** Gives a node the production implementation of each of its ports. The simulator substitutes its own. */
 
-import { ServiceClocks } from '../process/network/service-clocks.ts'
 import type { HttpApp } from '../../http/app.ts'
 import { currentActor } from '../../http/core/auth/actor.ts'
 import { currentTrace } from '../../http/core/server/trace.ts'
@@ -16,6 +15,7 @@ import { createChangeHandler } from '../process/hosts/setting-changes.ts'
 import { createHttpsPorts } from '../process/https/https.ts'
 import { createDownloader } from '../process/network/downloader.ts'
 import { createUrlCheck, createHttpPoster } from '../process/network/http-client.ts'
+import { ServiceClocks } from '../process/network/service-clocks.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
 import { startLoadMeter } from '../process/runtime/load-meter.ts'
 import { readDiskSpace, systemPasswordHasher } from '../process/runtime/system.ts'

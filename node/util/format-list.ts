@@ -4,4 +4,3 @@ export function formatList(names: readonly string[], word: 'and' | 'or'): string
   const last = sorted.pop() ?? ''
   return sorted.length === 0 ? last : `${sorted.join(', ')} ${word} ${last}`
 }
-

@@ -1,6 +1,5 @@
 /** Each alert in deploy/alerts.yaml fires on its intended failure, and none fires on a healthy shop. */
 
-import { troubleKinds, type TroubleKind } from '../../node/util/trouble-kinds.ts'
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,6 +12,7 @@ import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
 import { every } from '../../node/util/timing.ts'
+import { troubleKinds, type TroubleKind } from '../../node/util/trouble-kinds.ts'
 import { listenLocally } from '../fixtures/listen.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
@@ -115,10 +115,10 @@ async function fillBucket(shop: TestShop): Promise<void> {
 type Cause = (shop: TestShop) => unknown
 
 const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
-  'dead': ({ cluster }) => cluster.host('n3').kill(),
+  dead: ({ cluster }) => cluster.host('n3').kill(),
   'cut-link': ({ cluster }) => cluster.network.cutLink(cluster.host('n1').id, cluster.host('n2').id),
   'no-majority': killAllButFirst,
-  'unavailable': referToLostImage,
+  unavailable: referToLostImage,
   'failed-command': ({ cluster }) => {
     for (const { stores } of cluster.hosts) stores.shop.setFailedCommand('order.place')
   },
@@ -129,7 +129,7 @@ const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
     every(host.running.clock, 1_000, () => host.parts.siblings.observe('other', 'n9 at http://n9.test'))
   },
   'few-disks': leaveAlone,
-  'halted': async ({ cluster }) => {
+  halted: async ({ cluster }) => {
     const host = cluster.host('n1')
     corruptProduct(host)
     await vi.waitFor(() => expect(host.parts.metrics.value('catalog_repairs_total')).toBe(1), waitMs)
@@ -159,7 +159,7 @@ const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
     )
     shop.cluster.setClusterTime(3_600_000)
   },
-  'certificate': ({ cluster }) => cluster.setClusterTime(69 * dayMs),
+  certificate: ({ cluster }) => cluster.setClusterTime(69 * dayMs),
   'disk-low': ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
 }
 
@@ -253,13 +253,18 @@ describe('alerts', () => {
     },
   )
 
-  test.each(Object.entries(troubleCauses))('the metric has the trouble %s', { tags: 'scale' }, async (kind, cause) => {
-    const shop = await startWatched()
-    const count = async () => findHighest(select(await scrape(shop), { name: 'souk_troubles', labels: { kind } }))
-    await expect.poll(count).toBe(0)
-    await cause(shop)
-    await expect.poll(count, { timeout: waitMs }).toBeGreaterThan(0)
-  })
+  test.each(Object.entries(troubleCauses))(
+    'the metric has the trouble %s',
+    { tags: 'scale' },
+    async (kind, cause) => {
+      const shop = await startWatched()
+      const count = async () =>
+        findHighest(select(await scrape(shop), { name: 'souk_troubles', labels: { kind } }))
+      await expect.poll(count).toBe(0)
+      await cause(shop)
+      await expect.poll(count, { timeout: waitMs }).toBeGreaterThan(0)
+    },
+  )
 
   test(
     'promtool agrees that each alert fires',
@@ -278,7 +283,10 @@ describe('alerts', () => {
 
   test('every alert names the installed page of a trouble', () => {
     const hasPage = ({ annotations }: Rule): boolean => {
-      const [, page] = /^\/usr\/share\/souk\/(docs\/operating\/troubles\/.+)$/.exec(annotations.runbook.replace('{{ $labels.page }}', troubleKinds.dead.page)) ?? []
+      const [, page] =
+        /^\/usr\/share\/souk\/(docs\/operating\/troubles\/.+)$/.exec(
+          annotations.runbook.replace('{{ $labels.page }}', troubleKinds.dead.page),
+        ) ?? []
       return page !== undefined && existsSync(join(root, page))
     }
     expect(rules.filter((rule) => !hasPage(rule))).toEqual([])

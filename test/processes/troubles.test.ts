@@ -21,14 +21,24 @@ test('a shop that can’t sell fails its status, sends an alert, and stays ready
   let receiverStatus = 503
   const port = await startServer((_request, response) => response.writeHead(receiverStatus).end())
   const secrets = stripe.writeEnvironment(temporaryDirectory())
-  const env = { ...secrets, SOUK_SMTP_URL: smtp.url, SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true', SOUK_ALERT_AFTER: '4s' }
+  const env = {
+    ...secrets,
+    SOUK_SMTP_URL: smtp.url,
+    SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true',
+    SOUK_ALERT_AFTER: '4s',
+  }
   await withCluster({ nodes: 3, env }, async (cluster) => {
     const token = join(cluster.directory, 'admin-token')
-    const status = (...args: string[]) => souk('status', ...args, '--url', cluster.url('n3'), '--admin-token-file', token)
+    const status = (...args: string[]) =>
+      souk('status', ...args, '--url', cluster.url('n3'), '--admin-token-file', token)
     const get = (path: string) => fetch(cluster.url('n3', path))
     const put = async (path: string, body: object, more = {}): Promise<void> => {
       const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json', ...more }
-      const response = await fetch(cluster.url('n3', path), { method: 'PUT', headers, body: JSON.stringify(body) })
+      const response = await fetch(cluster.url('n3', path), {
+        method: 'PUT',
+        headers,
+        body: JSON.stringify(body),
+      })
       expect(response.ok).toBe(true)
     }
     const useKey = (key: string, ...nodes: string[]): void => {
@@ -50,7 +60,9 @@ test('a shop that can’t sell fails its status, sends an alert, and stays ready
     expect((await get('/readyz')).status).toBe(200)
 
     useKey('malformed', 'n1')
-    await expect.poll(async () => await (await get('/api/cluster')).text(), patience).toContain('n1 could not reload')
+    await expect
+      .poll(async () => await (await get('/api/cluster')).text(), patience)
+      .toContain('n1 could not reload')
 
     receiverStatus = 200
     useKey(stripe.account.key, 'n1', 'n2', 'n3')

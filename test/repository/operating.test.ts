@@ -1,10 +1,10 @@
 /** Tests the indexes of the pages, and the messages and tests that name the operator's. */
 
-import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadCommands } from '../../cli/commands.ts'
+import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { listUnreadHeadings, readBlocks } from '../production/guide.ts'
 import { repositoryFiles, root } from './sources.ts'
 

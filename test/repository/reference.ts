@@ -1,6 +1,5 @@
 /** Renders the pages of docs/reference/ from the code. */
 
-import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
@@ -25,6 +24,7 @@ import { redirectsMax } from '../../node/shop/redirects/redirect.ts'
 import { webhooksMax } from '../../node/shop/webhooks/webhook.ts'
 import { imageSizeBytesMax } from '../../node/util/image.ts'
 import { Metrics } from '../../node/util/metrics.ts'
+import { troubleKinds } from '../../node/util/trouble-kinds.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -132,7 +132,9 @@ function renderAlerts(): string {
   const items = groups
     .flatMap(({ rules }) => rules)
     .map(({ alert, expr, for: duration, labels, annotations }) => {
-      const page = annotations.runbook.includes('{{') ? 'troubles.md' : annotations.runbook.replace('/usr/share/souk/docs', '..')
+      const page = annotations.runbook.includes('{{')
+        ? 'troubles.md'
+        : annotations.runbook.replace('/usr/share/souk/docs', '..')
       const condition = `\`${expr}\`${duration === undefined ? '' : ` for ${duration}`}`
       return `[\`${alert}\`](${page}), ${labels.severity}: ${condition}`
     })

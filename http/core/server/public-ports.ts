@@ -1,13 +1,13 @@
 /** The ports with which a node serves the Internet without a proxy: `--https` and `--http-redirect`. */
 
-import { withValues } from '../../../node/util/message.ts'
-import type { Trouble } from '../../../node/util/troubles.ts'
 import { constants } from 'node:crypto'
 import type { RequestListener } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { withValues } from '../../../node/util/message.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
+import type { Trouble } from '../../../node/util/troubles.ts'
 import type { AppContext } from '../context.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
 import type { PublicAccess } from '../routes/audience.ts'
@@ -165,7 +165,9 @@ export class PublicPorts {
     const { node } = this.#shop.node.self
     const ports = [...new Set([...this.#failed].map(({ port }) => port))]
     const sentence = withValues('{node} can’t listen on port {ports}.', { node, ports })
-    return [{ kind: 'port-closed', nodes: [node], sentence, remedy: 'Stop the program that has taken the port.' }]
+    return [
+      { kind: 'port-closed', nodes: [node], sentence, remedy: 'Stop the program that has taken the port.' },
+    ]
   }
 
   /** Begins a graceful shutdown. The last node in service keeps its ports open until `close`. */

@@ -12,7 +12,6 @@ import { notice } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
-import { listTroubles } from './troubles.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { orderLink, refusalMessages, orderCells } from '../orders/admin/components.ts'
@@ -21,6 +20,7 @@ import { soldOutSection } from '../stock/admin/summaries.ts'
 import { barChart, figureHtml } from './bars.ts'
 import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
 import { dashboardNotices, dashboardProblems, dashboardSections, problemItem } from './slots.ts'
+import { listTroubles } from './troubles.ts'
 
 const daysShown = 30
 const week = 7

@@ -1,8 +1,8 @@
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
+import { formatList } from '../../util/format-list.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
-import { formatList } from '../../util/format-list.ts'
 import type { Trouble } from '../../util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
 

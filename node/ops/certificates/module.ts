@@ -1,9 +1,9 @@
-import { watchCertificates } from './troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import { settingsModule } from '../../shop/settings/module.ts'
 import { CertificateService } from './certificates.ts'
 import { PortGate } from './port-gate.ts'
 import type { HttpsPorts } from './port.ts'
+import { watchCertificates } from './troubles.ts'
 
 /** The cluster's TLS certificate, and the decision whether this node's public ports are open. */
 export const certificatesModule = defineModule({

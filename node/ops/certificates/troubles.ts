@@ -25,12 +25,14 @@ function checkAliases(aliases: readonly CertificateStatus[]): Trouble[] {
     failing.flatMap((alias) => alias.names),
     'and',
   )
-  return [{
-    kind: 'alias',
-    nodes: [],
-    sentence: `The certificate for ${names} can’t be ordered.`,
-    remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias or --admin-url.`,
-  }]
+  return [
+    {
+      kind: 'alias',
+      nodes: [],
+      sentence: `The certificate for ${names} can’t be ordered.`,
+      remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias or --admin-url.`,
+    },
+  ]
 }
 
 /** Reports a certificate that is missing, expires soon, or can't be renewed. */

@@ -1,11 +1,11 @@
-import { withValues } from '../../util/message.ts'
 import type { ReceiverResponse } from '../../shop/events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../../shop/events/delivery/dispatcher.ts'
 import { retryWindowMs } from '../../shop/events/delivery/queue.ts'
 import { isSoukError } from '../../util/errors.ts'
+import { formatList } from '../../util/format-list.ts'
+import { withValues } from '../../util/message.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
-import { formatList } from '../../util/format-list.ts'
 import type { Trouble } from '../../util/troubles.ts'
 import { HandlerChannel, handlersPart, subscriptions, type ExtensionContext } from './channel.ts'
 import { extensionsHeartbeat, partLengthMax, type ExtensionReport } from './messages.ts'
@@ -88,7 +88,11 @@ export class ExtensionService {
         issues.push({
           kind: 'extension-failing',
           nodes,
-          sentence: withValues('The extension {name} fails in {parts}, on {nodes}.', { name, parts, nodes: formatList(nodes, 'and') }),
+          sentence: withValues('The extension {name} fails in {parts}, on {nodes}.', {
+            name,
+            parts,
+            nodes: formatList(nodes, 'and'),
+          }),
           remedy: 'Search the nodes’ logs for “an extension failed”, and correct or remove the extension.',
         })
       }
@@ -97,7 +101,10 @@ export class ExtensionService {
         issues.push({
           kind: 'extension-records',
           nodes: [],
-          sentence: withValues('The extension {name} can’t read {count} of its records, because their fields differ.', { name, count }),
+          sentence: withValues(
+            'The extension {name} can’t read {count} of its records, because their fields differ.',
+            { name, count },
+          ),
           remedy: 'Correct them in its admin pages, or go back to the version that has written them.',
         })
       return issues

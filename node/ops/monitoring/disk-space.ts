@@ -74,10 +74,16 @@ export class DiskForecast {
     if (fullInMs === Infinity) return withValues('The disk of {node} is {percent}% full.', values)
     if (fullInMs > 2 * dayMs) {
       const days = Math.ceil(fullInMs / dayMs)
-      return withValues('The disk of {node} is {percent}% full, and fills up within {days} days.', { ...values, days })
+      return withValues('The disk of {node} is {percent}% full, and fills up within {days} days.', {
+        ...values,
+        days,
+      })
     }
     const hours = Math.max(1, Math.ceil(fullInMs / hourMs))
-    return withValues('The disk of {node} is {percent}% full, and fills up within {hours} h.', { ...values, hours })
+    return withValues('The disk of {node} is {percent}% full, and fills up within {hours} h.', {
+      ...values,
+      hours,
+    })
   }
 
   #record(freeBytes: number, nowMs: number): void {

@@ -1,5 +1,3 @@
-import { TroubleExchange } from './trouble-exchange.ts'
-import { watchClock, watchDisk, watchDivergences, type DiskRows, type MonitoringPorts } from './host-checks.ts'
 import type { ClusterControlService } from '../../core/cluster/control.ts'
 import { defineModule } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -9,11 +7,25 @@ import { certificatesModule } from '../certificates/module.ts'
 import { EventMonitor } from './event-monitor.ts'
 import { ClusterEvents } from './events.ts'
 import { HealthMonitor } from './health-monitor.ts'
-import { reportHeartbeat, statsHeartbeat, clusterEventsRpc, troublesHeartbeat, troublesRpc } from './messages.ts'
+import {
+  watchClock,
+  watchDisk,
+  watchDivergences,
+  type DiskRows,
+  type MonitoringPorts,
+} from './host-checks.ts'
+import {
+  reportHeartbeat,
+  statsHeartbeat,
+  clusterEventsRpc,
+  troublesHeartbeat,
+  troublesRpc,
+} from './messages.ts'
 import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
+import { TroubleExchange } from './trouble-exchange.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
 function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {

@@ -3,16 +3,16 @@ import { ignoreExpected, SoukError } from '../../util/errors.ts'
 import { every, noPrimary } from '../../util/timing.ts'
 import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, type MailContext } from './channel.ts'
-import { watchMail } from './troubles.ts'
-import type { PatiencePort } from '../events/delivery/failing.ts'
 import { mailRunSetting, audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
 import { MailPreviews } from './previews.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
+import { watchMail } from './troubles.ts'
 
 /** Timeout for the primary to queue an e-mail again and commit that. */
 const resendTimeoutMs = 5_000

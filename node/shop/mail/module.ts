@@ -1,5 +1,5 @@
-import type { PatiencePort } from '../events/delivery/failing.ts'
 import { defineModule } from '../../core/module.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
 import { ordersModule } from '../orders/module.ts'
@@ -27,8 +27,17 @@ export const mailModule = defineModule({
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
   create: (core, { records, settings, feed }, ports: MailPorts & PatiencePort) => {
- const { smtp, mailedEvents, composeMail, alertAfterMs } = ports
-    const mail = new MailService({ ...core, records, settings, feed, smtp, mailedEvents, composeMail, alertAfterMs })
+    const { smtp, mailedEvents, composeMail, alertAfterMs } = ports
+    const mail = new MailService({
+      ...core,
+      records,
+      settings,
+      feed,
+      smtp,
+      mailedEvents,
+      composeMail,
+      alertAfterMs,
+    })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

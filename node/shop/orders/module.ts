@@ -1,4 +1,3 @@
-import { watchOutbox } from './placing/troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { accountsModule } from '../accounts/module.ts'
@@ -16,6 +15,7 @@ import { orderRecordSchema, pickPersonalData } from './order.ts'
 import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './placing/outbox-table.ts'
+import { watchOutbox } from './placing/troubles.ts'
 import { UnpaidTable } from './placing/unpaid-table.ts'
 import { ReviewService } from './review/review.ts'
 

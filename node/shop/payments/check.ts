@@ -37,7 +37,11 @@ function chooseAmount(gateway: GuardedGateway): number {
 }
 
 /** Opens a session that belongs to no shop. Unless somebody gets its URL, it expires unpaid. */
-export function openTrialSession(gateway: GuardedGateway, order: string, amount = chooseAmount(gateway)): Promise<GatewaySession> {
+export function openTrialSession(
+  gateway: GuardedGateway,
+  order: string,
+  amount = chooseAmount(gateway),
+): Promise<GatewaySession> {
   // The provider only needs somewhere to send the payer.
   const urls = { paidUrl: 'https://example.com/?paid', unpaidUrl: 'https://example.com/?unpaid' }
   const fields = { shop, order, amount, title: 'Souk check', locale: 'en' }

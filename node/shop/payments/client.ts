@@ -1,11 +1,11 @@
-import { FailureStreaks, generalFailures, type Operation } from './failures.ts'
-import { openTrialSession } from './check.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { dayMs } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { overloaded } from '../../util/timing.ts'
+import { openTrialSession } from './check.ts'
+import { FailureStreaks, generalFailures, type Operation } from './failures.ts'
 import type { GatewayDefinition, Webhook } from './gateway.ts'
 import { GuardedGateway, type Notice } from './guard.ts'
 import type { Connection, Failure } from './payment.ts'
@@ -91,7 +91,17 @@ export class GatewayClient {
     if (known?.secrets === this.#port.secrets() && known.currency.code === currency.code)
       return this.#instance!
     const gateway = new GuardedGateway(this.#port, { clock, currency, nowMs: () => clusterTime.calendarMs() })
-    return (this.#instance = { gateway, problems: new Map(), verifyAtMs: 0, verifiedAtMs: 0, refusal: null, trialAtMs: null, failedTrials: 0, streaks: new FailureStreaks(), followed: [] })
+    return (this.#instance = {
+      gateway,
+      problems: new Map(),
+      verifyAtMs: 0,
+      verifiedAtMs: 0,
+      refusal: null,
+      trialAtMs: null,
+      failedTrials: 0,
+      streaks: new FailureStreaks(),
+      followed: [],
+    })
   }
 
   /** The gateway with the current secrets. Call it through `request`. */
@@ -135,7 +145,9 @@ export class GatewayClient {
 
   /** Repeats a check that has failed at another member, so that its trouble outlives that member. */
   #followOthers(instance: Instance): void {
-    const kinds = this.#context.troubles.list().flatMap(({ kind, subject }) => (subject === this.id ? kind : []))
+    const kinds = this.#context.troubles
+      .list()
+      .flatMap(({ kind, subject }) => (subject === this.id ? kind : []))
     for (const kind of kinds.filter((one) => !instance.followed.includes(one))) {
       if (kind === 'gateway-refused' || kind === 'gateway-down') instance.verifyAtMs ??= 0
       if (kind !== 'checkout-failing') continue

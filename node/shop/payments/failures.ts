@@ -18,7 +18,12 @@ export type Operation =
 /** The failures that concern every request. */
 export const generalFailures: ReadonlySet<Failure> = new Set(['unreachable', 'server-error', 'unauthorized'])
 
-type Streak = { readonly failure: Failure; readonly count: number; readonly sinceMs: number; readonly atMs: number }
+type Streak = {
+  readonly failure: Failure
+  readonly count: number
+  readonly sinceMs: number
+  readonly atMs: number
+}
 
 /** A call keeps failing once it has failed this often in a row, over this long. */
 const lasting = { countMin: 3, durationMsMin: minuteMs }
@@ -28,7 +33,9 @@ const forgetAfterMs = 11 * minuteMs
 /** A visitor can forge a webhook, choose an amount, or pay with an account that the provider declines. */
 function canVisitorCause(operation: Operation, failure: Failure): boolean {
   if (operation === 'webhook' || operation === 'create-session' || failure === 'amount') return true
-  return (operation === 'session' || operation === 'capture') && (failure === 'missing' || failure === 'rejected')
+  return (
+    (operation === 'session' || operation === 'capture') && (failure === 'missing' || failure === 'rejected')
+  )
 }
 
 /** Finds the calls to one gateway that keep failing. All times are monotonic. */

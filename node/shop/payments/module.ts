@@ -1,4 +1,3 @@
-import { watchPayments } from './troubles.ts'
 import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { ordersModule } from '../orders/module.ts'
@@ -13,6 +12,7 @@ import { PaymentsTable } from './payments-table.ts'
 import { GatewayService } from './payments.ts'
 import type { PaymentPorts } from './port.ts'
 import { RefundService } from './refunds.ts'
+import { watchPayments } from './troubles.ts'
 import { UnmatchedTable } from './unmatched-table.ts'
 
 /** The payment methods, and payments and refunds through gateways. */

@@ -126,7 +126,10 @@ export class PaymentsTable {
   /** Counts the open orders of each gateway that has any, up to 10,000 each. */
   countOpen(): { gateway: string; count: number }[] {
     const count = 'SELECT count(*) FROM (SELECT 1 FROM payment_open WHERE gateway = ? LIMIT 10000)'
-    return this.listOpenGateways().map((gateway) => ({ gateway, count: this.#connection.numbers(count, gateway)[0]! }))
+    return this.listOpenGateways().map((gateway) => ({
+      gateway,
+      count: this.#connection.numbers(count, gateway)[0]!,
+    }))
   }
 
   /** Returns the latest orders that have an open dispute. */

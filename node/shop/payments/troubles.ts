@@ -44,7 +44,10 @@ function checkGateway(client: GatewayClient): Trouble[] {
     return report('checkout-failing', withValues('{provider} accepts no new payments.', { provider }))
   if (lasting.length === 0) return []
   const calls = lasting.map(({ operation }) => operation).toSorted()
-  return report('payments-failing', withValues('Requests to {provider} keep failing: {calls}.', { provider, calls }))
+  return report(
+    'payments-failing',
+    withValues('Requests to {provider} keep failing: {calls}.', { provider, calls }),
+  )
 }
 
 function findMissing({ primaryTracker, shop }: PaymentContext, clients: readonly GatewayClient[]): Trouble[] {
@@ -55,7 +58,9 @@ function findMissing({ primaryTracker, shop }: PaymentContext, clients: readonly
       kind: 'payments-failing',
       nodes: [],
       subject: gateway,
-      sentence: withValues('Payments or refunds wait for the gateway {gateway}, which a node lacks.', { gateway }),
+      sentence: withValues('Payments or refunds wait for the gateway {gateway}, which a node lacks.', {
+        gateway,
+      }),
       remedy: 'Connect it on the nodes that /admin/payments names.',
     }))
 }
@@ -69,6 +74,10 @@ export function watchPayments(
   context.troubles.addLocal(() => {
     if (context.fence.isCopy()) return []
     const isRefusing = clients.length > 0 && !methods.isPayable({})
-    return [...(isRefusing ? [noMethod] : []), ...clients.flatMap(checkGateway), ...findMissing(context, clients)]
+    return [
+      ...(isRefusing ? [noMethod] : []),
+      ...clients.flatMap(checkGateway),
+      ...findMissing(context, clients),
+    ]
   })
 }

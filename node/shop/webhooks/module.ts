@@ -1,5 +1,5 @@
-import type { PatiencePort } from '../events/delivery/failing.ts'
 import { defineModule } from '../../core/module.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
 import { recordsModule } from '../records/module.ts'
@@ -23,8 +23,16 @@ export const webhooksModule = defineModule({
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
   create: (core, { records, feed }, ports: WebhookPorts & PatiencePort) => {
- const { post, checkUrl, serializeEvent, alertAfterMs } = ports
-    const webhooks = new WebhookService({ ...core, records, feed, post, checkUrl, serializeEvent, alertAfterMs })
+    const { post, checkUrl, serializeEvent, alertAfterMs } = ports
+    const webhooks = new WebhookService({
+      ...core,
+      records,
+      feed,
+      post,
+      checkUrl,
+      serializeEvent,
+      alertAfterMs,
+    })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

@@ -1,5 +1,3 @@
-import type { PatiencePort } from '../events/delivery/failing.ts'
-import { watchWebhooks } from './troubles.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -8,11 +6,13 @@ import { atField, withValues } from '../../util/message.ts'
 import { every } from '../../util/timing.ts'
 import type { Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { collectReports, mergeDeliveries, timeAttempt } from '../events/delivery/history.ts'
 import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
 import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
+import { watchWebhooks } from './troubles.ts'
 import {
   webhookSecretsMax,
   type Webhook,

@@ -253,7 +253,10 @@ export class Host {
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
-      diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes * this.freeDiskShare, sizeBytes: diskSizeBytes }),
+      diskSpace: () => ({
+        freeBytes: disk.isFull ? 0 : diskSizeBytes * this.freeDiskShare,
+        sizeBytes: diskSizeBytes,
+      }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
       download: (url) => network.imageHosts.download(url, clock),

@@ -30,7 +30,9 @@ type ConsoleState = {
 function healthHtml({ condition }: ClusterView): Html {
   const [worst, ...lesser] = condition.troubles
   // The headline may already name the nodes that are down.
-  const others = lesser.filter(({ kind, nodes }) => !downKinds.has(kind) || !nodes.every((node) => worst?.nodes.includes(node)))
+  const others = lesser.filter(
+    ({ kind, nodes }) => !downKinds.has(kind) || !nodes.every((node) => worst?.nodes.includes(node)),
+  )
   return html`<div class="condition ${condition.state}" role="status">
     <h1>${condition.sentence}</h1>
     ${condition.remedy === null ? '' : html`<p>${condition.remedy}</p>`}

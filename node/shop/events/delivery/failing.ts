@@ -33,7 +33,9 @@ export function listFailingReaders(
   const failing = channel
     .table()
     .get()
-    .progress.filter(({ failingSinceMs }) => failingSinceMs > 0 && clusterTime.nowMs() - failingSinceMs >= afterMs)
+    .progress.filter(
+      ({ failingSinceMs }) => failingSinceMs > 0 && clusterTime.nowMs() - failingSinceMs >= afterMs,
+    )
     .filter((progress) => isOn(progress) && hasNewFailure(channel.table(), progress))
   // The checkpoint of a node that is not ready may be old.
   return failing.length > 0 && readiness.reason() === null ? failing : []

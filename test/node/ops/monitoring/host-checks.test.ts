@@ -33,7 +33,9 @@ describe('a disk', () => {
   })
 
   test('that fills within hours is reported after 30 minutes', () => {
-    expect(playDisk(0.03, (day) => 80 - 480 * day)).toEqual(['day 0: The disk of n1 is 30% full, and fills up within 4 h.'])
+    expect(playDisk(0.03, (day) => 80 - 480 * day)).toEqual([
+      'day 0: The disk of n1 is 30% full, and fills up within 4 h.',
+    ])
   })
 
   test('is not reported for one import, or for a log that is rotated', () => {
@@ -42,7 +44,9 @@ describe('a disk', () => {
   })
 
   test('that hovers around the limit is reported once', () => {
-    expect(playDisk(1, (day) => 10 + Math.cos(day * 100) / 10)).toEqual(['day 0: The disk of n1 is 90% full.'])
+    expect(playDisk(1, (day) => 10 + Math.cos(day * 100) / 10)).toEqual([
+      'day 0: The disk of n1 is 90% full.',
+    ])
   })
 })
 
@@ -62,11 +66,18 @@ describe('a clock', () => {
 
   test.each([
     ['fetch', (url: string, headers: Record<string, string>) => fetch(url, { headers })],
-    ['node:http', (url: string, headers: Record<string, string>) => new Promise((resolve) => get(url, { headers }, (response) => resolve(response.resume())))],
+    [
+      'node:http',
+      (url: string, headers: Record<string, string>) =>
+        new Promise((resolve) => get(url, { headers }, (response) => resolve(response.resume()))),
+    ],
   ])('is compared with the services that %s calls, but with no anonymous download', async (_name, send) => {
     const url = `http://127.0.0.1:${await startServer((_request, response) => response.end())}`
     let aheadMs = hourMs
-    const clocks = new ServiceClocks({ monotonicMs: () => performance.now(), wallMs: () => Date.now() + aheadMs })
+    const clocks = new ServiceClocks({
+      monotonicMs: () => performance.now(),
+      wallMs: () => Date.now() + aheadMs,
+    })
     onTestFinished(() => clocks.close())
     const readMinutes = () => clocks.readLeadsMs().map((leadMs) => Math.round(Math.abs(leadMs) / minuteMs))
     await send(url, {})

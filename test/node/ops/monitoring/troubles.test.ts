@@ -3,13 +3,13 @@
 /** The troubles that modules register: who sees them, and when they end. */
 
 import { expect, test, vi } from 'vitest'
-import { noPrimary } from '../../../../node/util/timing.ts'
-import { Customer } from '../../shop/orders/customer.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
+import { noPrimary } from '../../../../node/util/timing.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
-import { listKinds, waitForKinds } from '../../../fixtures/troubles.ts'
+import { listKinds, expectKinds } from '../../../fixtures/troubles.ts'
+import { Customer } from '../../shop/orders/customer.ts'
 import { sell } from '../backup/bucket-shop.ts'
 
 const alertAfterMs = 5_000
@@ -27,7 +27,7 @@ test('every node lists a refused key, a dead webhook and a low disk, across a fa
   stripe.useKey('sk_test_secret')
   other.freeDiskShare = 0.02
   const kinds = ['no-payment-method', 'gateway-refused', 'disk-low', 'webhook-failing']
-  await waitForKinds(cluster, kinds)
+  await expectKinds(cluster, kinds)
   for (const { api } of cluster.hosts) {
     expect(api.alerts.hasTrouble()).toBe(true)
     expect(api.cluster.ready().ready).toBe(true)
@@ -44,7 +44,7 @@ test('every node lists a refused key, a dead webhook and a low disk, across a fa
   stripe.useKey(stripe.account.key)
   other.freeDiskShare = 0.5
   cluster.network.receivers.set(webhook.url, () => ({ status: 200, text: '' }))
-  await waitForKinds(cluster, [])
+  await expectKinds(cluster, [])
 })
 
 test('a trouble of the shop outlives its reporter for a while, and one of its host does not', async () => {
@@ -55,22 +55,25 @@ test('a trouble of the shop outlives its reporter for a while, and one of its ho
   })
   reporter.api.troubles.addLocal(() => [{ kind: 'mail-failing', nodes: [], sentence: 'No.', remedy: null }])
   reporter.setClock(10 * minuteMs)
-  await waitForKinds(cluster, ['mail-failing', 'clock-skew'])
+  await expectKinds(cluster, ['mail-failing', 'clock-skew'])
   expect(cluster.host('n1').api.cluster.health().troubles[1]?.sentence).toBe(
     'The clock of n3 differs by 10 min from the other hosts.',
   )
   reporter.kill()
-  await waitForKinds(cluster, ['dead', 'mail-failing'])
-  await waitForKinds(cluster, ['dead'])
+  await expectKinds(cluster, ['dead', 'mail-failing'])
+  await expectKinds(cluster, ['dead'])
 })
 
 test('the retries of one rejected event are no trouble once the webhook has accepted another', async () => {
   const cluster = await stockedCluster(1, { alertAfterMs })
   const host = cluster.host('n1')
-  cluster.network.receivers.set(webhook.url, ({ body }) => ({ status: body.includes('order.placed') ? 400 : 200, text: '' }))
+  cluster.network.receivers.set(webhook.url, ({ body }) => ({
+    status: body.includes('order.placed') ? 400 : 200,
+    text: '',
+  }))
   await cluster.run(host.api.webhooks.save('books', { ...webhook, events: ['order', 'product'] }))
   await sell(cluster)
-  await waitForKinds(cluster, ['webhook-failing'])
+  await expectKinds(cluster, ['webhook-failing'])
   await cluster.run(changeCatalog(host))
   await cluster.runFor(minuteMs)
   expect(host.api.webhooks.counts().failingMs).toBeGreaterThan(2 * alertAfterMs)
@@ -85,7 +88,9 @@ test.each([
   const host = cluster.host('n1')
   cluster.network.hasSmtp = () => true
   cluster.network.mailServer.refuse = ({ to }) => (to.startsWith('merchant') ? null : response)
-  await cluster.run(host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })))
+  await cluster.run(
+    host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })),
+  )
   await cluster.poll('e-mail is on', () => host.api.mail.isOn())
   for (let count = 0; count < 3; count += 1) await sell(cluster)
   await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
@@ -98,7 +103,7 @@ test('an order that stays pending although there is a primary is a trouble until
   await customer.add()
   const propose = vi.spyOn(customer.home.parts.log, 'propose').mockRejectedValue(noPrimary('it was lost'))
   await customer.place('key')
-  await waitForKinds(cluster, ['orders-pending', 'replicating'])
+  await expectKinds(cluster, ['orders-pending', 'replicating'])
   propose.mockRestore()
-  await waitForKinds(cluster, [])
+  await expectKinds(cluster, [])
 })

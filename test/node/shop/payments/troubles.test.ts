@@ -6,7 +6,7 @@ import { minuteMs } from '../../../../node/util/durations.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
-import { listKinds, waitForKinds } from '../../../fixtures/troubles.ts'
+import { listKinds, expectKinds } from '../../../fixtures/troubles.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test.each([true, false])('a revoked key is found without an order (events: %s)', async (hasEvents) => {
@@ -19,32 +19,35 @@ test.each([true, false])('a revoked key is found without an order (events: %s)',
   await cluster.runFor(5_000)
   const { key } = account
   account.key = 'sk_test_rolled'
-  await waitForKinds(cluster, ['no-payment-method', 'gateway-refused'])
-  await cluster.poll('no node offers it', () => cluster.up.every(({ api }) => api.gateways.listOffered().length === 0))
+  await expectKinds(cluster, ['no-payment-method', 'gateway-refused'])
+  await cluster.poll('no node offers it', () =>
+    cluster.up.every(({ api }) => api.gateways.listOffered().length === 0),
+  )
   account.key = key
-  await waitForKinds(cluster, [])
+  await expectKinds(cluster, [])
 })
 
 test('an outage is a trouble until the provider is back', async () => {
   const shop = await new StripeShop().start()
   shop.lose = () => 'request'
-  await waitForKinds(shop.cluster, ['gateway-down'])
+  await expectKinds(shop.cluster, ['gateway-down'])
   shop.lose = () => null
-  await waitForKinds(shop.cluster, [])
+  await expectKinds(shop.cluster, [])
 })
 
 test('a blocked account stays a trouble when the node that has found it restarts', async () => {
   const shop = await new StripeShop().start()
-  shop.account.intercept = ({ method }) => (method === 'POST' ? errorResponse(400, 'account_invalid', 'blocked') : undefined)
+  shop.account.intercept = ({ method }) =>
+    method === 'POST' ? errorResponse(400, 'account_invalid', 'blocked') : undefined
   await expect(shop.checkOut()).rejects.toThrow('blocked')
-  await waitForKinds(shop.cluster, ['checkout-failing'])
+  await expectKinds(shop.cluster, ['checkout-failing'])
   await shop.pass(2_000)
   shop.node.kill()
   shop.node.start()
   await shop.pass(10_000)
   expect(listKinds(shop.node)).toEqual(['checkout-failing'])
   shop.account.intercept = () => undefined
-  await waitForKinds(shop.cluster, [])
+  await expectKinds(shop.cluster, [])
 })
 
 test('refunds that keep failing are a trouble, although other requests work', async () => {
@@ -52,14 +55,15 @@ test('refunds that keep failing are a trouble, although other requests work', as
   await shop.pay()
   shop.lose = ({ method }) => (method === 'POST' ? 'request' : null)
   await shop.refund('first', { amount: 500 })
-  await waitForKinds(shop.cluster, ['payments-failing'])
+  await expectKinds(shop.cluster, ['payments-failing'])
   shop.lose = () => null
-  await waitForKinds(shop.cluster, [])
+  await expectKinds(shop.cluster, [])
 })
 
 test('forged webhooks, and an order that the provider rejects, raise no trouble', async () => {
   const shop = await new StripeShop().start()
-  shop.account.intercept = ({ body }) => (body.includes(shop.id) ? errorResponse(400, 'parameter_invalid', 'odd') : undefined)
+  shop.account.intercept = ({ body }) =>
+    body.includes(shop.id) ? errorResponse(400, 'parameter_invalid', 'odd') : undefined
   for (let count = 0; count < 6; count += 1) {
     await expect(shop.checkOut()).rejects.toThrow('odd')
     const forged = shop.node.api.gateways.receiveWebhook('stripe', { headers: {}, body: '{}' })

@@ -9,7 +9,7 @@ export type Trouble = {
   readonly kind: TroubleKind
   /** The affected nodes, or the nodes that must be started. Empty if it concerns the whole shop. */
   readonly nodes: readonly string[]
-  /** Tells troubles of one kind apart, so that each gets its own alert: the name of a webhook, for example. */
+  /** Tells troubles of one kind apart, so that each gets its own alert: a webhook's name, for example. */
   readonly subject?: string
   readonly sentence: Message
   /** What to do, or null. The status adds the page of the kind. */

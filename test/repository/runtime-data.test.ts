@@ -78,6 +78,7 @@ test('the replicated modules use Unicode tables only where another version of th
     ],
     'only ASCII letters are converted': [
       'node/process/backup/s3-credentials.ts',
+      'node/process/network/service-clocks.ts',
       'node/process/payment-gateways/paypal.ts',
       'node/process/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
@@ -101,7 +102,7 @@ test('the replicated modules use Unicode tables only where another version of th
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
     'the names of nodes and flags are ASCII': [
-      'node/ops/monitoring/health.ts',
+      'node/util/format-list.ts',
       'node/ops/monitoring/stats-history.ts',
       'node/ops/monitoring/status.ts',
       'node/process/flags/command-line.ts',

@@ -1,4 +1,4 @@
-/** Warns before a disk is full. All hosts store the same data, so failover does not help when they fill up. */
+/** Warns before a disk is full. All hosts store the same data, so their disks fill up together. */
 
 import type { DiskSpace } from '../../util/clock.ts'
 import { dayMs, hourMs, minuteMs } from '../../util/durations.ts'

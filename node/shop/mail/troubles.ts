@@ -7,9 +7,9 @@ import { outcomes } from './classify.ts'
 import { toAudience } from './readers.ts'
 import type { MailProblem } from './status.ts'
 
-/** How long a former primary reports the cause that it knew. By then the next one has made its own attempts. */
+/** How long a former primary reports the cause that it knew. By then the next one knows it too. */
 const handOverMs = minuteMs
-/** A server that refuses this many e-mails by its policy, and accepts none, has blocked the shop's account. */
+/** A server that refuses this many e-mails by its policy, and accepts none, has blocked the shop. */
 const refusedMailsMin = 3
 
 /**

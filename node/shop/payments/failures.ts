@@ -49,7 +49,7 @@ export class FailureStreaks {
     this.#streaks.set(operation, { failure, count: count + 1, sinceMs, atMs })
   }
 
-  /** The end of an outage ends what it has caused, because this node may have no reason to repeat those calls. */
+  /** The end of an outage ends what it has caused, because this node may never repeat those calls. */
   recordSuccess(operation: Operation): void {
     const wasDown = this.#streaks.has('verify')
     for (const [other, { failure }] of this.#streaks)

@@ -2,15 +2,18 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { DnsResolver } from './core/network/address.ts'
+import { probe } from './core/network/probe.ts'
 import { createIdentity } from './core/network/transport.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { loadCode } from './lifecycle/code.ts'
 import { application } from './modules.ts'
-import { compareWithBackup, type BackupSource } from './process/backup/backup-target.ts'
+import { compareWithBackup, tryOpenBucket, type BackupSource } from './process/backup/backup-target.ts'
 import type { GatewayFlags } from './process/flags/gateway-flags.ts'
 import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
 import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
-import { systemLogger, systemRandom } from './process/runtime/system.ts'
+import { createTakeoverPorts, type TakeoverFlags } from './process/recovery/takeover-ports.ts'
+import { systemClock, systemLogger, systemRandom } from './process/runtime/system.ts'
 import { createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
 import type { GatewayPort } from './shop/payments/port.ts'
 import { closing } from './util/closing.ts'
@@ -25,12 +28,16 @@ export async function openGateways(flags: GatewayFlags, files: readonly string[]
   return createGatewayPorts(gateways, () => secrets, null)
 }
 
+async function isListening(p2p: string): Promise<boolean> {
+  return (await probe(p2p, new DnsResolver(systemClock()))) === 'open'
+}
+
 /**
  * Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the
  * operator.
  */
 export async function recoverNode(
-  flags: RecoveryChoice & BackupSource & { readonly data: string },
+  flags: RecoveryChoice & BackupSource & TakeoverFlags & { readonly data: string },
 ): Promise<string> {
   using stores = closing(openForRecovery(application, flags.data))
   const directory = getImageDirectory(flags.data)
@@ -38,6 +45,7 @@ export async function recoverNode(
     random: systemRandom(),
     logger: systemLogger({ level: 'warn', base: {} }),
     compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
+    takeover: createTakeoverPorts(flags, tryOpenBucket(flags), flags.backupTo, isListening),
     images: { has: (name) => existsSync(join(directory, name)), store: createImageWriter(directory) },
   })
 }
@@ -50,7 +58,7 @@ export function readCurrency(dataDirectory: string): string {
 
 /** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
 export function createRestorePorts() {
-  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true }
+  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true, isListening }
 }
 
 export { readReloadableConfig } from './lifecycle/config-files.ts'

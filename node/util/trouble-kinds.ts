@@ -44,6 +44,7 @@ const kinds = {
   'backup-damaged': { severity: 'warning', page: 'backup-damaged' },
   'backup-behind': { severity: 'warning', page: 'backup-failing' },
   'backup-unshared': { severity: 'warning', page: 'backup-failing' },
+  'two-histories': { severity: 'critical', page: 'two-histories', allowsRestart: true },
   'backup-abandoned': { severity: 'warning', page: 'other-backups', allowsRestart: true },
   unavailable: { severity: 'critical', page: 'missing-images' },
   replicating: { severity: 'info', page: 'replication-behind' },

@@ -4,20 +4,49 @@
  */
 
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { setDefaultCACertificates } from 'node:tls'
 import { formatTable } from '../../cli/terminal.ts'
 import { listBucket } from '../../node/ops/backup/bucket/keys.ts'
 import { until } from '../fixtures/real-cluster.ts'
-import { listUnreadHeadings, readBlocks } from './guide.ts'
+import { listUnreadHeadings } from './guide.ts'
 import type { Host } from './host.ts'
-import { copyDomain, domain, startInternet } from './internet.ts'
+import { copyDomain, domain } from './internet.ts'
+import {
+  a,
+  b,
+  brokenVersion,
+  browser,
+  c,
+  callApi,
+  countMails,
+  follow,
+  formatSeconds,
+  hosts,
+  install,
+  internet,
+  joinOthers,
+  listLostPurchases,
+  onAll,
+  orderAndBackUp,
+  passed,
+  placeOrderAt,
+  readRunningVersion,
+  readService,
+  reinstall,
+  s3,
+  saveCredentials,
+  smtp,
+  step,
+  uploadImage,
+  versions,
+  waitForHttps,
+  waitForStatus,
+  waitUntilHealthy,
+} from './scene.ts'
 import { directory, sh } from './shell.ts'
 import {
   confirmedAtMs,
-  launchTrustingBrowser,
   observe,
   orderDuring,
   placeOrder,
@@ -27,146 +56,10 @@ import {
   shop,
 } from './shoppers.ts'
 
-const root = join(import.meta.dirname, '../..')
-const versions = ['1.0.0', '1.0.1'] as const
-const brokenVersion = '1.0.2'
 const lostOrdersMsMax = 10_000
 /** Less than a node takes to stop and start. */
 const upgradeGapMsMax = 5_000
-const stepTimeoutMs = 300_000
-
-await sh('mkdir home; cp "$1/scripts/sample-catalog.csv" "$1/docs/storefront.png" home', root)
-for (const version of versions)
-  await sh(
-    `node "$1/scripts/package/main.ts" --out dist --version ${version} --compression none --no-tarball
-    mv dist/*.deb home`,
-    root,
-  )
-// The same package as the newest, but its node exits at once.
-await sh(`
-  dpkg-deb --raw-extract home/souk_${versions[1]}_*.deb broken
-  sed -i -E 's,(Version: |releases/)${versions[1]},\\1${brokenVersion},' \
-    broken/DEBIAN/control broken/usr/lib/souk/activate
-  sed -i '2i [ "$1" != start ] || { echo "a bug in ${brokenVersion}"; exit 1; }' \
-    broken/usr/lib/souk/package/bin/souk
-  dpkg-deb -Znone --build broken home
-  rm -r broken`)
-const internet = await startInternet()
-const { hosts, s3, smtp } = internet
-const [a, b, c] = hosts
-setDefaultCACertificates([internet.root])
-const browser = await launchTrustingBrowser()
-const placeholders = {
-  amd64: await sh('dpkg --print-architecture'),
-  's3://BUCKET': s3.url,
-  'https://s3.example': s3.endpoint,
-  KEY_ID: s3.credentials.accessKeyId,
-  SECRET: s3.credentials.secretAccessKey,
-}
 const waits = [['HOST', 'PLACES AN ORDER', 'OPENS A PAGE', 'ARRIVES', 'OPENS A PAGE WITHOUT SCRIPTS']]
-let passed = 0
-
-const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
-const onAll = <T>(task: (host: Host) => Promise<T>): Promise<T[]> => Promise.all(hosts.map(task))
-const waitUntilHealthy = () => onAll((host) => host.run('souk status --wait 1m'))
-const readService = (host: Host, property: string) => host.run(`systemctl show --value -p ${property} souk`)
-
-/** Runs a step. If it fails, saves the hosts' logs and ends the run. */
-async function step(name: string, task: () => Promise<void>): Promise<void> {
-  console.log(`\n## ${name} (at ${formatSeconds(performance.now())})`)
-  try {
-    await Promise.race([task(), sleep(stepTimeoutMs).then(() => assert.fail('the step timed out'))])
-    passed += 1
-  } catch (error) {
-    const results = join(root, 'test/results/production')
-    mkdirSync(results, { recursive: true })
-    for (const host of hosts)
-      writeFileSync(
-        join(results, `${host.name}.log`),
-        await host.run('sudo journalctl -o short-precise').catch(String),
-      )
-    console.log(error, `\nThe hosts' logs are in ${results}.\n${passed} passed, 1 failed`)
-    process.exit(1)
-  }
-}
-
-async function follow(host: Host, heading: string, values = {}): Promise<string> {
-  const script = readBlocks(heading, { ...placeholders, ...values })
-  const output = await host.run(script)
-  console.log(
-    `admin@${host.name}$ ${script}${output
-      .replaceAll('\r', '')
-      .replace(/^[^]*(?=Setting up souk)/, '')
-      .replaceAll(/^/gm, '    ')}`,
-  )
-  return output
-}
-
-const install = (host: Host, version: string) => follow(host, 'Install', { VERSION: version })
-const saveCredentials = (host: Host) =>
-  host.run(`echo '${readBlocks('Back up to S3', placeholders, 'ini')}' >s3-credentials`)
-
-async function joinOthers(outputOfInit: string, others = [b, c]): Promise<void> {
-  const token = /sudo souk join (\S+)/.exec(outputOfInit)?.[1]
-  assert(token !== undefined, 'init prints the command for the other hosts')
-  for (const host of others) await follow(host, 'Join the other hosts', { TOKEN: token })
-}
-
-function waitForHttps({ name, address }: Host): Promise<unknown> {
-  const request = `curl -fsS --max-time 2 --cacert root.pem --resolve ${domain}:443:${address} ${shop}/readyz`
-  return until(`${name} serves HTTPS`, () => sh(request).catch(() => null))
-}
-
-async function readRunningVersion(host: Host): Promise<string | undefined> {
-  const log = await host.run(
-    `sudo journalctl -o cat _SYSTEMD_INVOCATION_ID=${await readService(host, 'InvocationID')}`,
-  )
-  return /"version":"([^"]+)"/.exec(log)?.[1]
-}
-
-/**
- * Returns the confirmed purchases that have no order.
- * @throws If a purchase has two.
- */
-async function listLostPurchases(host = a): Promise<string[]> {
-  const lines = await host.run('sudo souk export orders --format jsonl')
-  const emails = lines.split('\n').flatMap((line) => /"email":"([^"]+)"/.exec(line)?.[1] ?? [])
-  assert.equal(new Set(emails).size, emails.length, 'a purchase has two orders')
-  return [...confirmedAtMs.keys()].filter((email) => !emails.includes(email))
-}
-
-/** Uploads an image, which makes the node load sharp, and returns its path. */
-async function uploadImage(host: Host): Promise<string> {
-  const response = await host.run(`curl -fsS -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
-    -H 'Content-Type: image/png' --data-binary @storefront.png 127.0.0.1:8080/api/admin/images`)
-  return (JSON.parse(response) as { src: string }).src
-}
-
-/** Sends a request to the admin API on a host. */
-function callApi(host: Host, method: string, path: string, body?: object): Promise<string> {
-  const data = body === undefined ? '' : `-H 'Content-Type: application/json' -d '${JSON.stringify(body)}'`
-  return host.run(`curl --fail-with-body -sS -X ${method} ${method === 'PUT' ? "-H 'If-Match: *'" : ''} \
-    -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" ${data} 127.0.0.1:8080/api/admin/${path}`)
-}
-
-const countMails = (to: string): number => smtp.mails.filter((mail) => mail.to === to).length
-
-/** Places an order, and returns its e-mail address once the bucket has it. */
-async function orderAndBackUp(host: Host): Promise<string> {
-  const email = await placeOrder(shop)
-  confirmedAtMs.set(email, performance.now())
-  await until('the bucket has the order', async () =>
-    /no change is waiting/.test(await host.run('souk status || true')),
-  )
-  return email
-}
-
-/** Gives a host an empty disk with the package. */
-async function reinstall(host: Host): Promise<void> {
-  await host.boot()
-  await host.run('test ! -e /var/lib/souk; test ! -e /etc/souk; rm s3-credentials')
-  await install(host, versions[1])
-}
 
 await step('The guide gives a shop on three hosts', async () => {
   await onAll((host) => install(host, versions[0]))
@@ -392,6 +285,34 @@ await step('A rehearsal beside the live shop sends nothing', async () => {
   await waitUntilHealthy()
 })
 
+await step('A recovery refuses on a host that a firewall has cut off from an idle shop', async () => {
+  await sh(`ip -n c route add blackhole ${a.address}; ip -n c route add blackhole ${b.address}`)
+  assert.match(await follow(c, 'Recover from one host'), /the shop is still running: its primary/)
+  await sh('ip -n c route flush type blackhole')
+  await c.run('sudo systemctl start souk')
+  await waitUntilHealthy()
+})
+
+await step('A host from a snapshot and one that was away have all orders', async () => {
+  await b.powerOff()
+  internet.listFirst(a)
+  await a.takeSnapshot('a')
+  for (let count = 0; count < 5; count += 1) await orderAndBackUp(a)
+  await Promise.all([a.wipe(), c.powerOff()])
+  await Promise.all([a.bootSnapshot('a'), b.powerOn()])
+  await waitForHttps(a)
+  await orderAndBackUp(a)
+  assert.deepEqual(await listLostPurchases(), [])
+  await c.powerOn()
+  await waitForStatus(a, /old copy/)
+  await a.run('sudo systemctl stop souk && sudo mv /var/lib/souk /var/lib/souk.old')
+  await until('it can be replaced', () => b.run('sudo souk replace a --yes').then(Boolean, () => false))
+  await joinOthers(await b.run('sudo souk token create'), [a])
+  await waitUntilHealthy()
+  await onAll(waitForHttps)
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
 await step('A host that died first is recovered with the orders that only the bucket has', async () => {
   await c.powerOff()
   internet.listFirst(a)
@@ -401,6 +322,40 @@ await step('A host that died first is recovered with the orders that only the bu
   const confirmation = /--confirm (\w+)$/.exec(await follow(c, 'Recover from one host'))?.[1]
   assert(confirmation !== undefined, 'the bucket has nothing that can’t be added')
   await follow(c, 'Finish the recovery', { CONFIRMATION: confirmation })
+  assert.deepEqual(await listLostPurchases(c), [])
+})
+
+await step('The only host catches up after it boots from a snapshot', async () => {
+  internet.listFirst(c)
+  await waitForHttps(c)
+  await c.takeSnapshot('c')
+  for (let count = 0; count < 3; count += 1) await orderAndBackUp(c)
+  await c.wipe()
+  await c.bootSnapshot('c')
+  await waitForHttps(c)
+  assert.deepEqual(await listLostPurchases(c), [])
+  await orderAndBackUp(c)
+  await c.run('souk status')
+})
+
+await step('A clone stops, and its test orders reach neither the shop nor a restore', async () => {
+  await c.takeSnapshot('clone')
+  // Without the bucket, the clone runs for as long as its test orders take.
+  const s3Port = new URL(s3.endpoint).port
+  await sh(`ip -n a rule add ipproto tcp dport ${s3Port} prohibit`)
+  await a.bootSnapshot('clone')
+  await waitForHttps(a)
+  for (let count = 0; count < 3; count += 1) await placeOrderAt(a)
+  await orderAndBackUp(c)
+  await sh(`ip -n a rule del ipproto tcp dport ${s3Port} prohibit`)
+  await waitForStatus(a, /the original keeps the shop/)
+  await a.wipe()
+  await orderAndBackUp(c)
+  const [, history] = await waitForStatus(c, /souk backup discard (\w+)/)
+  const orders = await c.run('sudo souk export orders --format jsonl | wc -l')
+  assert.match(await c.run('sudo souk backup verify'), new RegExp(`orders: ${orders},`))
+  assert.match(await c.run(`sudo souk backup discard ${history} --yes`), /has 3 orders that/)
+  await c.run('sudo souk restart --yes; souk status')
   assert.deepEqual(await listLostPurchases(c), [])
 })
 
@@ -472,6 +427,19 @@ await step('Removing the package keeps the shop', async () => {
   await c.run(
     'sudo test -s /var/lib/souk/shop.db; sudo test -s /etc/souk/cluster-secret; test ! -e /usr/lib/souk',
   )
+})
+
+await step('A takeover beside the live shop refuses, and if forced loses no order', async () => {
+  const lost = await listLostPurchases()
+  await c.wipe()
+  await reinstall(c)
+  internet.listFirst(a)
+  const takeOver = `sudo souk init --domain ${domain} --restore recovery-file --take-over`
+  await assert.rejects(c.run(`${takeOver} --skip-checks peers`), /the shop is still running/)
+  await orderDuring(async () => console.log(await c.run(`${takeOver} --force`)))
+  for (const host of [a, b]) await waitForStatus(host, /was replaced/)
+  assert.deepEqual(await listLostPurchases(c), lost)
+  assert(smtp.mails.some((mail) => mail.to === `owner@${domain}` && /was replaced/.test(mail.source)))
 })
 
 await step('Every command of the guide has run', async () => assert.deepEqual(listUnreadHeadings(), []))

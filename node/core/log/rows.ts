@@ -1,4 +1,5 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { Generations } from '../../util/generations.ts'
 import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
@@ -80,6 +81,15 @@ export class LogRows {
     this.meta.set('log_checksum', checksum)
   }
 
+  /** Returns the generations of the applied entries, including those before a restore. */
+  generations(): Generations {
+    return this.meta.get<Generations>('generations', [])
+  }
+
+  setGenerations(generations: Generations): void {
+    if (generations !== this.generations()) this.meta.set('generations', generations)
+  }
+
   /**
    * Returns the index and time of the last applied command that was not the cluster's own housekeeping, or
    * zeros.
@@ -126,6 +136,7 @@ export class LogRows {
   clearApplied(): void {
     this.meta.delete('applied')
     this.meta.delete('log_checksum')
+    this.meta.delete('generations')
   }
 
   /**

@@ -1,6 +1,7 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
 import { InvariantError, isStorageFailure } from '../../util/errors.ts'
+import { extendGenerations } from '../../util/generations.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { finalizeUpgrade, membersChanged } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
@@ -132,6 +133,8 @@ export class Applier implements StateMachine {
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
       shop.setLogChecksum(checksum)
+      const entries = parsed.map(({ entry }) => entry)
+      shop.setGenerations(extendGenerations(shop.generations(), entries))
       shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
       const change = parsed.findLast(({ data }) => data !== null && data.isHousekeeping !== true)?.data
       if (change) shop.setLastChange(change.index, change.atMs)

@@ -4,6 +4,7 @@ import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
 import { formatDuration } from '../../util/durations.ts'
 import { formatList } from '../../util/format-list.ts'
+import { generationIdSchema } from '../../util/generations.ts'
 import { formatMessage, withValues } from '../../util/message.ts'
 import { seePage } from '../../util/pages.ts'
 import { troubleKinds } from '../../util/trouble-kinds.ts'
@@ -383,6 +384,14 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
 
 function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
   const { clusters = [], files = [] } = abandoned ?? {}
+  const history = clusters.find((name) => generationIdSchema.safeParse(name).success)
+  if (history !== undefined)
+    return {
+      kind: 'two-histories',
+      nodes: [],
+      sentence: `The backup has a second history of this shop, ${history}, after a snapshot or a clone.`,
+      remedy: `Both are kept. To list the orders that this shop lacks, run souk backup discard ${history}.`,
+    }
   const names = [...clusters.map((cluster) => `cluster ${cluster}`), ...files]
   if (names.length === 0) return null
   const inspect = clusters.length > 0 ? `souk backup discard ${clusters[0]}` : `souk restore ${files[0]}`

@@ -11,6 +11,7 @@ import { bookMutants } from './book-mutants.ts'
 import { bucketMutants } from './bucket-mutants.ts'
 import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
+import { historyMutants } from './history-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
 import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
@@ -32,6 +33,7 @@ const groups = {
   bucket: bucketMutants,
   timelines: timelineMutants,
   rescues: rescueMutants,
+  histories: historyMutants,
 }
 
 afterEach(() => void vi.restoreAllMocks())

@@ -70,11 +70,11 @@ test('every object that is changed, cut short or missing is refused by name', as
   await addPoster(cluster)
   for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
   expect(new Set(bucket.objects.keys().map((key) => key.split('/').at(-2)))).toEqual(
-    new Set(['full', 'part', 'log', 'images', 'carts']),
+    new Set(['full', 'part', 'log', 'images', 'carts', 'history']),
   )
   for (const [key, bytes] of bucket.objects) {
-    // Only the next backup reads the cart list of a full one.
-    if (key.includes('/carts/')) continue
+    // Only the next backup reads the cart list of a full one, and only a fork needs a record.
+    if (/\/(carts|history)\//.test(key)) continue
     const copy = new SimBucket(bucket.objects)
     await copy.put(key, bytes.with(-1, bytes.at(-1)! ^ 1))
     await expect(restore(copy)).rejects.toThrow(`${key} fails its checksum`)

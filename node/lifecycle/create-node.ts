@@ -15,6 +15,7 @@ import { createChangeHandler } from '../process/hosts/setting-changes.ts'
 import { createHttpsPorts } from '../process/https/https.ts'
 import { createDownloader } from '../process/network/downloader.ts'
 import { createUrlCheck, createHttpPoster } from '../process/network/http-client.ts'
+import { ServiceClocks } from '../process/network/service-clocks.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
 import { startLoadMeter } from '../process/runtime/load-meter.ts'
 import { readDiskSpace, restartProcess, systemPasswordHasher } from '../process/runtime/system.ts'
@@ -52,6 +53,7 @@ export function createNode(
 ): SoukNode {
   const { flags, reloadable, keyring, logger, clock, random, dns, gateways } = context
   const toPrivate = flags.webhooksToPrivateAddresses
+  const serviceClocks = new ServiceClocks(clock)
   const node: SoukNode = new SoukNode({
     nodeConfig: context.ownAddress.nodeConfig,
     release: context.version,
@@ -65,6 +67,7 @@ export function createNode(
     logger,
     loadPercent: startLoadMeter(clock),
     diskSpace: () => readDiskSpace(flags.dataDirectory),
+    readServiceLeadsMs: () => serviceClocks.readLeadsMs(),
     post: createHttpPoster({ toPrivate }),
     checkUrl: createUrlCheck({ toPrivate }),
     download: createDownloader({ toPrivate, sizeBytesMax: imageUploadSizeBytesMax }),

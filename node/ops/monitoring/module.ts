@@ -7,18 +7,32 @@ import { certificatesModule } from '../certificates/module.ts'
 import { EventMonitor } from './event-monitor.ts'
 import { ClusterEvents } from './events.ts'
 import { HealthMonitor } from './health-monitor.ts'
-import { reportHeartbeat, statsHeartbeat, clusterEventsRpc } from './messages.ts'
+import {
+  watchClock,
+  watchDisk,
+  watchDivergences,
+  type DiskRows,
+  type MonitoringPorts,
+} from './host-checks.ts'
+import {
+  reportHeartbeat,
+  statsHeartbeat,
+  clusterEventsRpc,
+  troublesHeartbeat,
+  troublesRpc,
+} from './messages.ts'
 import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
+import { TroubleExchange } from './trouble-exchange.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
 function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
   return {
     view: () => status.view(),
     health: () => status.health(),
-    addHealthCheck: status.addCheck.bind(status),
+    listTroubles: () => status.listTroubles(),
     ready: () => status.ready(),
     confirmClocks: control.confirmClocks.bind(control),
     /** Finalizes the upgrade, and returns where it stands. */
@@ -42,12 +56,22 @@ function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
 export const monitoringModule = defineModule({
   name: 'monitoring',
   needs: [ordersModule, backupModule, certificatesModule],
-  fields: [reportHeartbeat, statsHeartbeat],
-  rpcs: [clusterEventsRpc],
+  local: { tables: [], meta: ['disk_samples'] },
+  localRows: ({ meta }): DiskRows => ({
+    diskSamples: {
+      get: () => meta.get('disk_samples', []),
+      set: (samples) => meta.set('disk_samples', samples),
+    },
+  }),
+  fields: [reportHeartbeat, statsHeartbeat, troublesHeartbeat],
+  rpcs: [clusterEventsRpc, troublesRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }) => {
+  create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }, ports: MonitoringPorts) => {
     provideSelfReport(core)
+    watchDisk(core)
+    watchClock(core, ports)
+    watchDivergences(core)
     const status = new StatusReporter({
       ...core,
       backupDamage,
@@ -68,6 +92,7 @@ export const monitoringModule = defineModule({
       clusterEvents,
       statsHistory,
       eventMonitor,
+      troubleExchange: new TroubleExchange(core),
       healthMonitor: new HealthMonitor({ ...core, clusterEvents, status }),
     }
   },

@@ -15,6 +15,7 @@ import { orderRecordSchema, pickPersonalData } from './order.ts'
 import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './placing/outbox-table.ts'
+import { watchOutbox } from './placing/troubles.ts'
 import { UnpaidTable } from './placing/unpaid-table.ts'
 import { ReviewService } from './review/review.ts'
 
@@ -183,6 +184,7 @@ export const ordersModule = defineModule({
     orders_pending_total: 'Orders accepted with status 202.',
   },
   create: (core, { carts, quotes }) => {
+    watchOutbox(core)
     const { outbox } = core.stores.local
     core.metrics.collect(({ gauge }) =>
       gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),

@@ -154,6 +154,10 @@ export class Cluster {
     return ageMs - (performance.now() - servedMs)
   }
 
+  get nodes(): ClusterInfo['nodes'] {
+    return this.#nodes
+  }
+
   get urls(): string[] {
     return this.#nodes.map(({ url }) => url)
   }
@@ -183,6 +187,16 @@ export class Cluster {
   views(): Promise<ClusterView[]> {
     const responses = this.urls.map((url) => this.http.expect(200, url, '/api/cluster'))
     return Promise.all(responses.map(async (response) => JSON.parse((await response).body) as ClusterView))
+  }
+
+  /** Returns how often nodes have stepped back as slow, or have become primary. */
+  async countMoves(): Promise<number> {
+    const counts = this.urls.map(async (url) => {
+      const { body } = await this.http.expect(200, url, '/metrics', { headers: this.adminHeaders })
+      const found = body.matchAll(/^souk_(?:slow_periods|terms_won)_total\S* (\d+)/gm)
+      return sum(Array.from(found, ([, count]) => Number(count)))
+    })
+    return sum(await Promise.all(counts))
   }
 
   /** Returns the CPU time that all nodes have used. */

@@ -31,6 +31,23 @@ export type Figure = {
 /** The ratios that noise alone can cause. Latencies and the cost of idling vary the most. */
 export const noise = { throughput: { min: 0.8 }, cost: { max: 1.25 }, latency: { max: 1.5 } } as const
 
+/** The figure of a scenario whose load must move nothing. */
+export const needlessMoves: Figure = {
+  name: 'drains, and moves of the primary',
+  unit: '',
+  value: { max: 0 },
+  isCount: true,
+}
+
+/** Runs a round, and adds the value of `needlessMoves` to its sample. */
+export async function withMoves<T>(
+  cluster: Cluster,
+  round: () => Promise<T>,
+): Promise<T & { moves: number }> {
+  const before = await cluster.countMoves()
+  return { ...(await round()), moves: (await cluster.countMoves()) - before }
+}
+
 /** A scenario's running clusters. */
 export type Run = {
   readonly clusters: Pair<Cluster>

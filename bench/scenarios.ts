@@ -4,13 +4,14 @@ import { catalog } from './scenarios/catalog.ts'
 import { crawl } from './scenarios/crawl.ts'
 import { failover } from './scenarios/failover.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
-import { overload } from './scenarios/overload.ts'
+import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { realOrders } from './scenarios/real-orders.ts'
 import { rest } from './scenarios/rest.ts'
 import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
 import { search } from './scenarios/search.ts'
+import { slowDisk } from './scenarios/slow-disk.ts'
 import { start } from './scenarios/start.ts'
 import { vendure } from './scenarios/vendure.ts'
 import { visit } from './scenarios/visit.ts'
@@ -29,10 +30,12 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     reads,
     rest,
     failover,
+    'slow-disk': slowDisk,
     catalog,
     'flash-sale': flashSale,
     backup,
     overload,
+    'uneven-overload': unevenOverload,
     crawl,
     scaling,
     scaleout,

@@ -105,14 +105,18 @@ export function createSearchPath(number: number): string {
   return `/api/products?limit=24&q=${cycle(words, number)}&maxPrice=${10_000_000 + (serial += 1)}`
 }
 
+/** Creates a guest who enters at `url`. */
+export async function createGuest(cluster: Cluster, url: string): Promise<Guest> {
+  const { body } = await cluster.http.expect(201, url, '/api/guests', { method: 'POST' })
+  const { token, home } = JSON.parse(body) as { token: string; home: { url: string } }
+  return { token, home: home.url, quantity: 0 }
+}
+
 /** Creates guests at the nodes in turn. */
 export async function createGuests(cluster: Cluster, count: number): Promise<Guest[]> {
   const guests: Guest[] = []
   await cluster.measure({ count, connections: 16 }, async (number) => {
-    const url = cycle(cluster.urls, number)
-    const { body } = await cluster.http.expect(201, url, '/api/guests', { method: 'POST' })
-    const { token, home } = JSON.parse(body) as { token: string; home: { url: string } }
-    guests.push({ token, home: home.url, quantity: 0 })
+    guests.push(await createGuest(cluster, cycle(cluster.urls, number)))
   })
   return guests
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { runLoad, type Cluster } from '../cluster.ts'
 import type { Request } from '../http.ts'
-import { defineScenario, mapAll, noise } from '../scenario.ts'
+import { defineScenario, mapAll, needlessMoves, noise, withMoves } from '../scenario.ts'
 import { createAddition, createGuests, createOrder, cycle, putLamp } from '../shop.ts'
 import { median } from '../statistics.ts'
 
@@ -65,12 +65,15 @@ export const crawl = defineScenario({
     additionMs: { name: 'wait for an addition', unit: 'ms', ratio: noise.latency },
     perSecond: { name: 'pages that the crawlers get', unit: '/s', showsRatio: true },
     elections: { name: 'elections', unit: '', value: { max: 0 }, isCount: true },
+    moves: needlessMoves,
   },
   async run({ all, scale, alternate }) {
     await mapAll(all, async (cluster) => {
       await putLamp(cluster)
       await measure(cluster, 4, scale(8_000))
     })
-    return await alternate(3, (cluster) => measure(cluster, crawlerConnections, scale(8_000)))
+    return await alternate(3, (cluster) =>
+      withMoves(cluster, () => measure(cluster, crawlerConnections, scale(8_000))),
+    )
   },
 })

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, Load } from '../cluster.ts'
-import { defineScenario, noise, type Run } from '../scenario.ts'
+import { defineScenario, needlessMoves, noise, type Run } from '../scenario.ts'
 import { checkCart, createGuests, createPost, cycle, type Guest } from '../shop.ts'
 
 const rounds = 4
@@ -139,9 +139,11 @@ export const flashSale = defineScenario({
     share: { name: 'flash-sale orders per plain order', unit: '', value: { min: 0.8 } },
     refusalsPerSecond: { name: 'refusals once sold out', unit: '/s' },
     entriesPerRefusal: { name: 'log entries per refusal', unit: '', value: { max: 0 } },
+    moves: needlessMoves,
   },
   async run(run) {
     const { base, head } = await run.alternate(rounds, async (cluster, number) => {
+      const movesBefore = await cluster.countMoves()
       const hasSale = cluster === run.clusters.head
       // The sale comes first in every other round, so that neither kind always finds the smaller database.
       const early = hasSale && number % 2 === 1 ? await measureSale(run, cluster) : null
@@ -152,7 +154,8 @@ export const flashSale = defineScenario({
         saleCpuMs: sale.cpuMs,
         share: sale.perSecond / plain.perSecond,
       }
-      return { plainPerSecond: plain.perSecond, plainCpuMs: plain.cpuMs, ...(ofSale ?? unmeasured) }
+      const moves = (await cluster.countMoves()) - movesBefore
+      return { moves, plainPerSecond: plain.perSecond, plainCpuMs: plain.cpuMs, ...(ofSale ?? unmeasured) }
     })
     const refusals = await measureRefusals(run, run.clusters.head)
     return {

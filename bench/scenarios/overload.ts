@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster.ts'
 import { getHeader } from '../http.ts'
-import { defineScenario, mapBoth, noise } from '../scenario.ts'
+import { defineScenario, mapBoth, needlessMoves, noise, withMoves } from '../scenario.ts'
 import {
   createAddition,
   createGuests,
@@ -66,4 +66,16 @@ export const overload = defineScenario({
       return { ...overloaded, retained: overloaded.goodput / normal.goodput }
     })
   },
+})
+
+/** The same load at one node of three, for long enough that the node could be taken for a slow one. */
+export const unevenOverload = defineScenario({
+  cluster: { nodes: 3, disablesBudgets: true },
+  figures: { goodput: { name: 'requests served', unit: '/s', showsRatio: true }, moves: needlessMoves },
+  run: ({ scale, alternate }) =>
+    alternate(1, async (cluster) => {
+      await importCatalog(cluster, generateCatalog(0, scale(500)), scale(500))
+      const guests = await createGuests(cluster, scale(1_000))
+      return await withMoves(cluster, () => offer(cluster, guests, overloadConnections, scale(30_000)))
+    }),
 })

@@ -11,6 +11,7 @@ export const coreCounters: CounterHelp = {
   state_checks_total: 'Consistency checks that this node proposed as primary.',
   state_divergences_total: 'Times that this node’s rows were corrupt or differed from the majority’s.',
   scrub_passes_total: 'Completed comparisons of all replicated rows with the voters.',
+  slow_periods_total: 'Times that this node gave up its users because it was far slower than its peers.',
   log_disk_full_total: 'Times that the disk of log.db became full.',
   snapshots_sent_total: 'Snapshots sent to other members.',
   snapshots_installed_total: 'Snapshots installed.',

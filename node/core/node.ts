@@ -79,6 +79,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.parts = { ...core, ...services } as this['parts']
     this.parts.discovery.clusterKnown.on(() => this.#setHello())
     stores.shop.replaced.on(() => this.#setHello())
+    this.parts.primaryTracker.changed.on(() => {
+      if (!this.#clock.isStopped) this.#setHello()
+    })
     this.parts.fence.replaced.on((reason, record) => this.#retireStaleData(reason, record))
   }
 
@@ -109,6 +112,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     const about = {
       node: nodeConfig.node,
       url: nodeConfig.nodeUrl.slice(0, 300),
+      hasPrimary: this.parts.primaryTracker.primary() !== null,
       ...omitUndefined({ origin: origin ?? undefined, fencing: fencing ?? undefined }),
     }
     transport.setHello({ ...about, clusterId, starts, incarnation, lastTerm, lastIndex })

@@ -23,6 +23,8 @@ export type CoreOptions = {
   readonly signer: FencingSigner
   /** Returns the event loop utilization in percent. */
   readonly loadPercent: () => number
+  /** Returns the CPU time that the event loop's thread has used. */
+  readonly cpuTimeMs: () => number
   /** Returns the space on the file system that holds the databases. */
   readonly diskSpace: () => DiskSpace
   /** Returns the trace of the current request, if the client sent one. */

@@ -13,6 +13,9 @@ import type { MessageFields } from './cluster/fields.ts'
 import type { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Discovery } from './cluster/joining/discovery.ts'
+import { DiskWaits } from './cluster/latency/disk-waits.ts'
+import { RoundTrips } from './cluster/latency/round-trips.ts'
+import { SlownessMonitor } from './cluster/latency/slowness.ts'
 import { LinkMonitor } from './cluster/links.ts'
 import { createLogBacklog } from './cluster/log-backlog.ts'
 import { Members } from './cluster/members.ts'
@@ -125,7 +128,8 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     const wallsMs = failureDetector.livePeers().flatMap((id) => failureDetector.readWallMs(id) ?? [])
     return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
   }
-  const cluster = { ...base, members, announcer, primaryTracker, failureDetector }
+  const roundTrips = new RoundTrips({ ...base, members, primaryTracker })
+  const cluster = { ...base, members, announcer, primaryTracker, failureDetector, roundTrips }
   const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
   const admission = new Admission({ ...cluster, log })
   const discovery = new Discovery({ ...cluster, log })
@@ -157,6 +161,9 @@ export function wireCore(options: Options) {
   const rebalancer = new Rebalancer(cluster, homes)
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
+  const fsyncs = [raftDriver.keepAlive.waits, homes.commit.waits]
+  const diskWaits = new DiskWaits(cluster, cluster.stores.local, fsyncs)
+  const slowness = new SlownessMonitor({ ...cluster, diskWaits })
   const fence = new TimelineFence(cluster)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
@@ -166,6 +173,7 @@ export function wireCore(options: Options) {
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
+      [slowness],
     ].flat(),
   }
 }

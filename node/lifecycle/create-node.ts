@@ -16,7 +16,7 @@ import { createHttpsPorts } from '../process/https/https.ts'
 import { createDownloader } from '../process/network/downloader.ts'
 import { createUrlCheck, createHttpPoster } from '../process/network/http-client.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
-import { startLoadMeter } from '../process/runtime/load-meter.ts'
+import { readCpuTimeMs, startLoadMeter } from '../process/runtime/load-meter.ts'
 import { readDiskSpace, systemPasswordHasher } from '../process/runtime/system.ts'
 import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
@@ -63,6 +63,7 @@ export function createNode(
     hasher: systemPasswordHasher(),
     logger,
     loadPercent: startLoadMeter(clock),
+    cpuTimeMs: readCpuTimeMs,
     diskSpace: () => readDiskSpace(flags.dataDirectory),
     post: createHttpPoster({ toPrivate }),
     checkUrl: createUrlCheck({ toPrivate }),

@@ -138,7 +138,8 @@ export type Attempt = {
 
 /**
  * A `live` node is fully available. A `draining` or `full` node serves reads, but server sets cannot rely on
- * it.
+ * it. A `slow` node may delay any request. Once it must have stepped back, it is `avoided`: clients no
+ * longer enter there, as behind a load balancer.
  */
 export type NodeCondition =
   | 'live'
@@ -147,6 +148,8 @@ export type NodeCondition =
   | 'starting'
   | 'failing'
   | 'paused'
+  | 'slow'
+  | 'avoided'
   | 'stopping'
   | 'dead'
   | 'wiped'

@@ -74,6 +74,8 @@ type RunResult = {
 
 const administratorsCount = 2
 const trackedCount = 4
+/** A run of this length begins with the faults of slow hosts, which take two minutes more. */
+const slowFaultsMinutesMin = 5
 /** How many shoppers order before the faults begin. */
 const earlyShoppersCount = 4
 
@@ -187,12 +189,10 @@ class Run {
       buyers: this.#buyers,
       print,
     })
-    const timer = minutes === null ? undefined : setTimeout(() => (this.#isOver = true), minutes * 60_000)
     try {
       await this.#work(administrators, new Nemesis(scene, only))
     } finally {
       this.#isOver = true
-      clearTimeout(timer)
     }
     print('Comparing the orders, carts and payments on all nodes')
     this.#mailboxes.heal()
@@ -212,6 +212,12 @@ class Run {
   async close(): Promise<void> {
     this.#providers.close()
     await this.#mailboxes.close()
+  }
+
+  async #injectFor(minutes: number, nemesis: Nemesis): Promise<void> {
+    if (minutes >= slowFaultsMinutesMin || this.#options.only !== null) await nemesis.runSlowFaults()
+    const timer = setTimeout(() => (this.#isOver = true), minutes * 60_000)
+    await nemesis.run().finally(() => clearTimeout(timer))
   }
 
   /** Runs the clients and the nemesis. The first failure stops them all. */
@@ -243,7 +249,7 @@ class Run {
       this.#images.work(this.#pace, this.#over),
     ]
     // A timed run has enough orders without the steady buyers, whose load would not adapt to the machine.
-    if (minutes !== null) works.push(nemesis.run())
+    if (minutes !== null) works.push(this.#injectFor(minutes, nemesis))
     else works.push(nemesis.runInOrder(only ?? shortRunKinds), this.#buyers.work(this.#over))
     const watched = works.map(async (work) => {
       try {

@@ -55,6 +55,11 @@ export class Timeline {
     return this.conditionAt(node, fromMs) !== null && conditions.every((condition) => serving.has(condition))
   }
 
+  /** Whether some node was slow during the interval, and still had time to step back. */
+  hadSlowNode(fromMs: number, toMs: number): boolean {
+    return this.#conditions.keys().some((node) => this.conditionsDuring(node, fromMs, toMs).includes('slow'))
+  }
+
   cutsAt(atMs: number): readonly Pair[] {
     return at(this.#cuts, atMs) ?? []
   }
@@ -114,11 +119,11 @@ export class Timeline {
   }
 
   /**
-   * Whether a running node was unresponsive during the interval: paused, cut off, or with a failing or full
+   * Whether a running node was unresponsive during the interval: paused, slow, cut off, or with a failing or full
    * disk.
    */
   wasDisturbed(fromMs: number, toMs: number): boolean {
-    const silent: ReadonlySet<NodeCondition> = new Set(['paused', 'failing', 'full'])
+    const silent: ReadonlySet<NodeCondition> = new Set(['paused', 'failing', 'full', 'slow', 'avoided'])
     if (this.#listMoments(fromMs, toMs).some((atMs) => this.cutsAt(atMs).length > 0)) return true
     return [...this.#conditions.keys()].some((node) =>
       this.conditionsDuring(node, fromMs, toMs).some((condition) => silent.has(condition)),

@@ -71,6 +71,7 @@ const requiredEvents = [
   'second restores',
   'open orders restored',
   'plain shops',
+  'slow hosts checked',
   'starts with other rules',
   'documents read twice',
   ...Object.keys(countCoverage({ orders: [], stock: [], codes: [], documents: [] })),

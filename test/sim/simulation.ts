@@ -15,6 +15,7 @@ import {
 } from './checkers/convergence.ts'
 import { checkCutLink } from './checkers/cut-link.ts'
 import { checkImages } from './checkers/image-checks.ts'
+import { checkSlowHost } from './checkers/slow-host.ts'
 import { AccountOwner } from './clients/account-owner.ts'
 import { BackupClient } from './clients/backup-client.ts'
 import { Cashier } from './clients/cashier.ts'
@@ -36,6 +37,7 @@ import { Nemesis } from './faults/nemesis.ts'
 import { mixReleases } from './faults/releases.ts'
 import { Scene } from './faults/scene.ts'
 import { restoreTwice } from './faults/second-restore.ts'
+import { slowHostKinds } from './faults/slow-hosts.ts'
 import { Cluster } from './machines/cluster.ts'
 import type { Host } from './machines/host.ts'
 
@@ -46,6 +48,8 @@ const faultPhaseMaxMs = 150_000
 const runMin = { virtualMs: 60_000, operations: 200, faults: 20 }
 /** The share of runs whose shop has no rates, stock or codes. */
 const plainShare = 0.25
+/** The share of runs that end with a slow host, which takes a minute of virtual time. */
+const slowHostShare = 0.3
 const bootLimitMs = 30_000
 /** Enough for elections, reconnection (up to 12 s), catch-up and anti-entropy in a healed cluster. */
 const settleLimitMs = 60_000
@@ -207,6 +211,7 @@ class Simulation {
     checkUnpaidUnits(cluster, this.manager, this.hoarder)
     await this.#checkEventConsumers()
     await this.#checkNewOrder()
+    await this.#checkSlowHost()
     await checkCutLink(this.scene, cluster.random.pick(this.merchant.variants))
     await this.bucket?.check()
     await this.#restoreTwice()
@@ -339,6 +344,16 @@ class Simulation {
       cluster.violation('progress: the feed can’t be read in a healthy cluster')
     consumers.check()
     await this.mailboxes.check(webhookLimitMs)
+  }
+
+  async #checkSlowHost(): Promise<void> {
+    const { cluster, scene, merchant } = this
+    const random = cluster.random.fork('slow host')
+    if (!random.chance(slowHostShare) || !(await this.#awaitConvergence())) return
+    const host = scene.pickTarget()
+    if (host === null || !this.#canDoWithout(host)) return
+    await checkSlowHost(cluster, host, random.pick(slowHostKinds), random.pick(merchant.variants))
+    await this.#awaitConvergence()
   }
 
   /** Restores two randomly chosen backups, possibly the same one. */

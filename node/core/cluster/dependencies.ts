@@ -11,6 +11,7 @@ import type { FailureDetector } from './failure-detector.ts'
 import type { MessageFields } from './fields.ts'
 import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import type { Admission } from './joining/admission.ts'
+import type { RoundTrips } from './latency/round-trips.ts'
 import type { ClusterRows, ClusterStores } from './members-table.ts'
 import type { Members } from './members.ts'
 import type { PrimaryTracker } from './primary-tracker.ts'
@@ -33,6 +34,7 @@ type Services = {
   readonly readiness: Readiness
   readonly release: string
   readonly replication: Replication
+  readonly roundTrips: RoundTrips
   readonly rpc: RpcRouter
   readonly shop: ClusterRows
   /** `send` transfers a full snapshot to a member, and resolves with the snapshot's log index. */

@@ -13,6 +13,7 @@ export type DrainReason =
   | 'halted'
   | 'behind'
   | 'no-route'
+  | 'slow'
 
 /**
  * The log message for each reason why a node gives up its users. The Raft driver supplies the one for
@@ -25,6 +26,7 @@ const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string
   'storage-failed': 'its files are lost or damaged',
   behind: 'the catalog is behind',
   'no-route': 'it has no route to the primary',
+  slow: 'it is far slower than its peers',
 }
 /** How often a full disk is probed for free space. */
 const retryDelayMs = 5_000

@@ -124,6 +124,11 @@ export class FailureDetector {
     return id === this.#options.selfId || (this.#peers.get(id)?.alive ?? false)
   }
 
+  /** Returns whether the member says that it is far slower than its peers, so that work should avoid it. */
+  isSlow(id: MemberId): boolean {
+    return this.lastHeartbeat(id)?.slow !== undefined
+  }
+
   /** Returns the other members that are considered alive. */
   livePeers(): MemberId[] {
     const { members, selfId } = this.#options

@@ -45,6 +45,7 @@ export class LinkMonitor {
     readiness.add(() =>
       this.#isCutOff() ? 'has no route to the primary, neither directly nor through another member' : null,
     )
+    readiness.add(() => this.explainIsolation())
     draining.addReason(() => (this.#isCutOff() ? 'no-route' : null))
   }
 
@@ -58,6 +59,24 @@ export class LinkMonitor {
   /** Returns the links between live members that both ends have reported as failed for about five seconds. */
   cutLinks(): Ends[] {
     return this.#failedLinks().filter((ends) => (this.#failedPolls.get(ends.join()) ?? 0) >= cutPollsMin)
+  }
+
+  /**
+   * Returns whether links that drop full-size packets separate the member, which may be this node, from a
+   * primary. Both ends see such a link, so the side without a primary takes the blame.
+   */
+  isBehindBlackHole(member: MemberId): boolean {
+    const { failureDetector, members, primaryTracker, selfId, transport } = this.#options
+    const hasPrimary = (id: MemberId) =>
+      failureDetector.alive(id) ? undefined : transport.routing.findBlackHole(id)?.hasPrimary
+    if (primaryTracker.primary() !== null) return hasPrimary(member) === false
+    return member === selfId && members.list().some(({ id }) => hasPrimary(id) === true)
+  }
+
+  /** Returns why this node reaches no primary if its own network is to blame, otherwise null. */
+  explainIsolation(): string | null {
+    const { nodeConfig, selfId } = this.#options
+    return this.isBehindBlackHole(selfId) ? `the network of ${nodeConfig.node} drops full-size packets` : null
   }
 
   #pollLinks(): void {

@@ -10,8 +10,10 @@ import {
 import { logLevels } from '../../util/log-level.ts'
 import { calendarSchema } from '../log/calendar.ts'
 import { clusterLevelSchema } from '../log/feature-level.ts'
+import { paddingSchema } from '../network/frames.ts'
 import { rpc, topic } from '../network/messages.ts'
 import { backlogsSchema } from './backlog.ts'
+import { slowCauses } from './latency/verdict.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
 import { placementsMax } from './members-table.ts'
 
@@ -114,6 +116,12 @@ export const logLevelRpc = rpc('log-level', {
 /** Requests a full snapshot. Sent by a member that starts to follow the log, or that has lost shop.db. */
 export const snapshotRequestRpc = rpc('snapshot-request', { request: z.object({}), response: z.object({}) })
 
+/** Returns its request, so that the caller can time a round trip. */
+export const echoRpc = rpc('echo', {
+  request: z.object({ padding: paddingSchema }),
+  response: z.object({ padding: paddingSchema }),
+})
+
 /** The RPCs of this module. */
 export const clusterRpcs = [
   backlogsRpc,
@@ -124,6 +132,7 @@ export const clusterRpcs = [
   confirmClocksRpc,
   logLevelRpc,
   snapshotRequestRpc,
+  echoRpc,
 ]
 
 /** The primary's announcement. Modules extend it with `fields`. */
@@ -164,6 +173,10 @@ export const heartbeatSchema = z.object({
   /** The users that the sender has served in the last seconds. */
   activeUsers: index,
   loadPercent: z.number().min(0),
+  /** The longest of the sender's typical waits for its disk, its CPU and its network. */
+  delayMs: index.optional(),
+  /** Set while the sender is far slower than its peers. */
+  slow: z.enum(slowCauses).optional(),
   /** The fingerprints of the requests during which a process of the sender has lately ended. */
   crashes: z.array(index).max(crashesMax).optional(),
   /** The sender's wall clock. */

@@ -2,9 +2,11 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CommandId, MemberId } from '../../util/ids.ts'
 import { every, noPrimary } from '../../util/timing.ts'
 import type { RaftDriver } from '../log/driver.ts'
+import { isMajority } from '../raft/quorum.ts'
 import { WeightController } from './capacity/weights.ts'
 import { createCluster, createClusterSchema } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
+import { slowDelayMsMin } from './latency/verdict.ts'
 import { describeSelf } from './member.ts'
 import { snapshotRequestRpc } from './messages.ts'
 import { nextVoterChange } from './voters.ts'
@@ -99,9 +101,12 @@ export class Reconciler {
    */
   #reconcile(): void {
     this.#detectStall()
-    const raftDriver = this.#options.raftDriver
+    const { failureDetector, raftDriver, selfId } = this.#options
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm) {
       this.#weights.reset()
+      // A slow primary may keep its followers, and still renew its lease too late each time.
+      if (raftDriver.raft.role === 'primary' && failureDetector.isSlow(selfId))
+        this.#transferIfDraining(raftDriver)
       return
     }
     this.#recordAcks()
@@ -163,15 +168,25 @@ export class Reconciler {
   #transferIfDraining(raftDriver: RaftDriver): void {
     const { draining, members, selfId } = this.#options
     if (this.#isChanging || !draining.isDraining(selfId)) return
+    const isSlow = draining.ownReason() === 'slow'
+    // A vote waits for the disk, so an election that needs a slow voter may time out again and again.
+    if (isSlow && !isMajority(raftDriver.config.voters, (voter) => this.#isFast(voter))) return
     const progress = raftDriver.raft.progress()
     const successor = raftDriver.config.voters.find(
       (voter) =>
         voter !== selfId &&
         members.get(voter)?.eligible === true &&
         progress.get(voter)?.caughtUp === true &&
+        (!isSlow || this.#isFast(voter)) &&
         draining.acceptsUsers(voter),
     )
     if (successor !== undefined) this.#change('primary-transfer', raftDriver.transfer(successor))
+  }
+
+  #isFast(voter: MemberId): boolean {
+    const { failureDetector } = this.#options
+    const delayMs = failureDetector.lastHeartbeat(voter)?.delayMs ?? 0
+    return failureDetector.alive(voter) && !failureDetector.isSlow(voter) && delayMs < slowDelayMsMin
   }
 
   #changeVoters(raftDriver: RaftDriver): void {

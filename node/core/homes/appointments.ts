@@ -32,6 +32,7 @@ type Homes = {
   readonly loads: LoadTracker
   readonly lookup: HomeLookup
   adopt(user: UserId, assignment: HomeAssignment): Promise<boolean>
+  follow(user: UserId, assignment: HomeAssignment): Promise<void>
   isDraining(): boolean
   isHome(user: UserId): boolean
   isInSet(user: UserId): boolean
@@ -104,7 +105,7 @@ export class Appointments {
       if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
       const { assignment } = decision
       if (decision.kind === 'home') {
-        await homes.adopt(user, assignment)
+        await homes.follow(user, assignment)
         return assignment
       }
       const appointed = await this.#appoint(user, assignment, isNew)
@@ -132,7 +133,7 @@ export class Appointments {
     if (isServing) homes.loads.countAssigned(assignment.home)
     // A hint costs no disk write. The assignment of a new user reaches the replicas with the first data.
     if (isServing && isNew) homes.hints.confirm(user, assignment.home)
-    else await homes.adopt(user, response.assignment)
+    else await homes.follow(user, response.assignment)
     return isServing ? response.assignment : null
   }
 

@@ -232,10 +232,23 @@ export class Homes {
     return await adopted
   }
 
+  /**
+   * Like `adopt`, for a node that only forwards the user's requests. A slow one does not wait for its disk:
+   * the home server has stored the assignment, and after a restart this node reads a quorum anyway.
+   */
+  async follow(user: UserId, assignment: HomeAssignment): Promise<void> {
+    const { failureDetector, logger, selfId } = this.#context
+    const adopted = this.adopt(user, assignment)
+    if (assignment.home === selfId || !failureDetector.isSlow(selfId)) return void (await adopted)
+    adopted.catch((error: unknown) =>
+      logger.warn({ reason: String(error) }, 'failed to store a home assignment'),
+    )
+  }
+
   /** Adopts the assignment carried by a `no-home` error, if any. */
   async learn(user: UserId, { data }: SoukError): Promise<void> {
     const assignment = homeAssignmentSchema.safeParse(data['assignment'])
-    if (assignment.success) await this.adopt(user, assignment.data)
+    if (assignment.success) await this.follow(user, assignment.data)
   }
 
   /**

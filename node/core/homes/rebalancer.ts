@@ -144,7 +144,7 @@ export class Rebalancer {
     if (this.#context.clock.isStopped || now === null || now.home !== selfId) return
     const response = await this.#homes.lookup.assume(user, { epoch: now.epoch + 1, home: target })
     if (response === null) return
-    await this.#homes.adopt(user, response.assignment)
+    await this.#homes.follow(user, response.assignment)
     if (response.serving) metrics.add('migrations_total')
   }
 }

@@ -72,12 +72,7 @@ export class RaftDriver {
     })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
     this.#compactor = new Compactor(options, () => this.#cycleTask.schedule())
-    this.keepAlive = new KeepAlive({
-      ...options,
-      raft: () => this.#raft,
-      inbox: () => this.#inbox,
-      transfer: () => this.transfer(null),
-    })
+    this.keepAlive = new KeepAlive(options)
     this.#ticks = new Ticker({
       ...options,
       isPrimary: () => this.#raft.role === 'primary',

@@ -1,6 +1,5 @@
 import type { Environment } from '../../util/environment.ts'
-import type { MemberId } from '../../util/ids.ts'
-import { isMajority } from '../raft/quorum.ts'
+import { WaitMeter } from '../../util/wait-meter.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { RaftEffects, RaftInput } from '../raft/types.ts'
 
@@ -9,8 +8,6 @@ import type { RaftEffects, RaftInput } from '../raft/types.ts'
  * replaced.
  */
 const keepAliveMsMax = 5_000
-/** A primary transfers its role once a majority has waited this long for its disk, in consecutive writes. */
-const lagMsMax = 30_000
 
 /**
  * Returns whether processing `input` leaves the member's term, its vote and its trust in its peers as they
@@ -47,35 +44,18 @@ export function keepAliveMessages(
   return [{ to: last.from, message: { kind: 'append-reply', term, ...rejection, round } }]
 }
 
-/** Returns whether this member is primary, and a majority without it has already stored its whole log. */
-function isLagging(raft: Raft, inbox: readonly RaftInput[]): boolean {
-  if (raft.role !== 'primary') return false
-  const stored = new Set<MemberId>()
-  for (const input of inbox) {
-    if (input.kind !== 'message' || input.message.kind !== 'append-reply') continue
-    if (input.message.ok && input.message.matchIndex >= raft.lastIndex) stored.add(input.from)
-  }
-  return isMajority(raft.config.voters, (voter) => stored.has(voter))
-}
+type KeepAliveOptions = Pick<Environment, 'clock' | 'nodeConfig'>
 
-type KeepAliveOptions = Pick<Environment, 'clock' | 'nodeConfig' | 'logger'> & {
-  readonly raft: () => Raft
-  readonly inbox: () => readonly RaftInput[]
-  readonly transfer: () => Promise<boolean>
-}
-
-/**
- * Keeps a slow disk from costing an election, but moves the primary role away from a disk that stays the
- * slowest.
- */
+/** Keeps a slow disk from costing an election. */
 export class KeepAlive {
   readonly #options: KeepAliveOptions
-  /** How long the primary's disk has lagged behind a majority, over consecutive waits. */
-  #lagMs = 0
+  /** Times the waits for `log.db`. */
+  readonly waits: WaitMeter
   #isHung = false
 
   constructor(options: KeepAliveOptions) {
     this.#options = options
+    this.waits = new WaitMeter(options.clock)
   }
 
   /** Whether the current wait for the disk has outlasted `keepAliveMsMax`. */
@@ -88,33 +68,24 @@ export class KeepAlive {
    * it did.
    */
   async during(disk: Promise<void>, send: () => void): Promise<boolean> {
-    const { clock, nodeConfig, raft, inbox } = this.#options
+    const { clock, nodeConfig } = this.#options
     const intervalMs = nodeConfig.heartbeatMs / 2
     let waitedMs = 0
-    let lagMs = 0
     const repeat = (): void => {
       waitedMs += intervalMs
-      if (isLagging(raft(), inbox())) lagMs += intervalMs
       send()
       this.#isHung = waitedMs >= keepAliveMsMax
       if (!this.#isHung) cancel = clock.timer(intervalMs, repeat)
     }
     let cancel = clock.timer(intervalMs, repeat)
+    this.waits.begin()
     try {
       await disk
     } finally {
       cancel()
+      this.waits.end()
       this.#isHung = false
     }
-    this.#lagMs = lagMs === 0 ? 0 : this.#lagMs + lagMs
-    if (this.#lagMs >= lagMsMax) this.#handOver()
     return waitedMs > 0
-  }
-
-  #handOver(): void {
-    const { logger, transfer } = this.#options
-    this.#lagMs = 0
-    logger.warn({}, 'the disk is slower than those of the other voters; transferring the primary role')
-    transfer().catch((error: unknown) => logger.debug({ reason: String(error) }, 'the transfer failed'))
   }
 }

@@ -60,7 +60,7 @@ type VoterQuery = { readonly kind: string }
 /** The dependencies of `LogClient` and `VoterReads`. */
 export type LogClientOptions = Environment & {
   rpc: RpcRouter
-  failureDetector: { alive(member: MemberId): boolean }
+  failureDetector: { alive(member: MemberId): boolean; isSlow(member: MemberId): boolean }
   members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks
   currentActor: () => Actor | undefined
@@ -195,10 +195,16 @@ export class VoterReads {
     return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs
   }
 
+  /** Returns the voters for a first attempt. A slow one would apply the newest entries late. */
+  #listVoters(): readonly MemberId[] {
+    const { primaryTracker, failureDetector } = this.#options
+    return primaryTracker.voters().filter((voter) => !failureDetector.isSlow(voter))
+  }
+
   /** Returns a live voter that is not the primary, preferably this node, or null. */
   #pickSecondary(): MemberId | null {
     const { selfId, primaryTracker, failureDetector, random } = this.#options
-    const others = primaryTracker.voters().filter((voter) => voter !== primaryTracker.primary()?.id)
+    const others = this.#listVoters().filter((voter) => voter !== primaryTracker.primary()?.id)
     if (others.includes(selfId)) return selfId
     const live = others.filter((voter) => failureDetector.alive(voter))
     return live[Math.floor(random.next() * live.length)] ?? null
@@ -206,7 +212,7 @@ export class VoterReads {
 
   #pickVoter(attempt: number): MemberId | null {
     const { selfId, failureDetector } = this.#options
-    const voters = this.#options.primaryTracker.voters()
+    const voters = attempt === 0 ? this.#listVoters() : this.#options.primaryTracker.voters()
     if (attempt === 0 && voters.includes(selfId)) return selfId
     // Every second attempt goes to the primary, because another voter may have failed without being detected
     // yet.

@@ -49,6 +49,11 @@ const rawRequest = z.custom<RawRequest>(
   'no kind',
 )
 
+/** Makes a frame larger than a packet on the Internet, which has at most 1,500 bytes. */
+export const fullPacketPadding = '.'.repeat(1_500)
+/** Bytes that only give a message its size. */
+export const paddingSchema = text().max(10_000)
+
 const frameSchemas = {
   /** First frame in each direction. */
   proof: z.object({ kind: z.literal('proof'), proof: proofSchema }),
@@ -64,9 +69,11 @@ const frameSchemas = {
   /** A successful response, and an error response. */
   response: z.object({ kind: z.literal('response'), id, value: opaque }),
   error: z.object({ kind: z.literal('error'), id, error: wireErrorSchema }),
-  /** A liveness probe, and its response. */
-  ping: z.object({ kind: z.literal('ping') }),
-  pong: z.object({ kind: z.literal('pong') }),
+  /** A liveness probe, and its response, which repeats the padding. */
+  ping: z.object({ kind: z.literal('ping'), padding: paddingSchema.optional() }),
+  pong: z.object({ kind: z.literal('pong'), padding: paddingSchema.optional() }),
+  /** Tells the sender of a large frame that its bytes are still arriving. */
+  progress: z.object({ kind: z.literal('progress') }),
   relay: relayFrameSchema,
 }
 
@@ -170,6 +177,11 @@ export class FrameReader {
   /** Where the unread bytes begin in the first chunk. */
   #offset = 0
   #bufferedBytes = 0
+
+  /** Whether bytes are left after `next` has returned null. */
+  get hasPartialFrame(): boolean {
+    return this.#bufferedBytes > 0
+  }
 
   push(bytes: Uint8Array): void {
     this.#chunks.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))

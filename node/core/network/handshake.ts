@@ -79,6 +79,8 @@ export const helloSchema = z.object({
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
   /** The record of the sender's cluster, or the one that has just stopped the sender. */
   fencing: fencingRecordSchema.optional(),
+  /** Whether the sender knows a primary. A peer that gets nothing but hellos learns that it is cut off. */
+  hasPrimary: z.boolean().optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,
   lastIndex: index,

@@ -29,6 +29,8 @@ export interface Pipe {
 const rejectionGraceMs = 300
 /** Maximum concurrent inbound requests per link. Further requests fail with `overloaded`. */
 const requestsInProgressMax = 1_024
+/** The least time between two `progress` frames. */
+const progressIntervalMs = 500
 
 /**
  * The protocol state of one stream to one peer. It runs the handshake (each side proves the cluster secret,
@@ -47,6 +49,7 @@ export class Link {
   /** The number of `hello` frames sent that the peer has not yet acknowledged with a `welcome` frame. */
   #unackedHellos = 0
   #inProgress = 0
+  #progressSentAtMs = -Infinity
   #closed = false
   #refused = false
 
@@ -142,6 +145,19 @@ export class Link {
     else this.#onMalformed(parsed)
   }
 
+  /**
+   * Called when a part of a frame has arrived. On the `bulk` lane, that extends the timeouts at both ends.
+   * Otherwise a message that a slow link can't carry in time would be sent again and again.
+   */
+  onPartialFrame(): void {
+    if (this.lane !== 'bulk' || !this.ready) return
+    this.requests.onProgress()
+    const nowMs = this.#host.clock.monotonicMs()
+    if (nowMs - this.#progressSentAtMs < progressIntervalMs) return
+    this.#progressSentAtMs = nowMs
+    this.#pipe.send({ kind: 'progress' })
+  }
+
   #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
     if (this.#peerHello === null)
       return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
@@ -172,9 +188,13 @@ export class Link {
       case 'relay':
         return this.#host.relay(this, frame)
       case 'ping':
-        return void this.#pipe.send({ kind: 'pong' })
+        return void this.#pipe.send({ ...frame, kind: 'pong' })
       case 'pong':
-        return
+        if (frame.padding === undefined) return
+        this.#host.blackHoles.onEcho(this.connection)
+        return this.#host.linkReady(this)
+      case 'progress':
+        return this.requests.onProgress()
       case 'request':
         return this.#serve(frame.id, frame.request)
       case 'response':
@@ -208,6 +228,7 @@ export class Link {
   #onHello(hello: Hello): void {
     if (!this.#isAccepted(() => this.#host.accept(this.peer, hello))) return
     this.#peerHello = hello
+    this.#host.blackHoles.onHello(this.connection, hello)
     this.#pipe.trusted()
     this.#pipe.send({ kind: 'welcome' })
     this.#host.linkReady(this)

@@ -5,6 +5,7 @@ import type { MemberId } from '../../util/ids.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { noPrimary } from '../../util/timing.ts'
 import type { RaftMessage } from '../raft/types.ts'
+import { BlackHoleDetector } from './black-holes.ts'
 import { formatIssues, type RawRequest, type RelayFrame } from './frames.ts'
 import { validateGossip } from './gossip/topics.ts'
 import { checkCluster, checkProof, makeProof, type Hello, type Proof, type ProofSigner } from './handshake.ts'
@@ -62,6 +63,7 @@ export class PeerTable {
   readonly clock: Clock
   readonly logger: Logger
   readonly throttled: ThrottledLog
+  readonly blackHoles: BlackHoleDetector
   readonly #options: PeerTableOptions
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
@@ -78,6 +80,7 @@ export class PeerTable {
     this.#options = options
     this.clock = options.clock
     this.logger = options.logger
+    this.blackHoles = new BlackHoleDetector(options.clock)
     this.throttled = new ThrottledLog(options.logger, throttleIntervalMs, () => options.clock.monotonicMs())
     options.signer.changed.on(() => {
       for (const { links } of this.#all()) for (const link of links.values()) link.onSecretChanged()
@@ -182,7 +185,7 @@ export class PeerTable {
   #startHandshakeTimer(connection: PeerConnection): void {
     connection.cancelTimer()
     connection.cancelTimer = this.clock.timer(handshakeTimeoutMs, () => {
-      if (!connection.ready) connection.close('the handshake timed out')
+      if (!connection.ready || connection.awaitsEcho) connection.close('the handshake timed out')
     })
   }
 
@@ -202,6 +205,7 @@ export class PeerTable {
     else this.#connections.set(peer, left)
     connection.open = false
     connection.cancelTimer()
+    this.blackHoles.onClosed(connection)
     for (const link of connection.links.values()) link.onClosed()
     const reason =
       connection.rejection ?? notSentError('internal', 'the connection closed during the handshake')
@@ -263,6 +267,8 @@ export class PeerTable {
     if (connection.relay === null) this.#options.onReady?.(connection)
     connection.handshake.resolve({ id: link.peer, hello })
     if (connection.open || this.#removed.has(link.peer) || !this.sameCluster(hello)) return
+    connection.awaitsEcho = !this.blackHoles.verify(connection)
+    if (connection.awaitsEcho) return this.#startHandshakeTimer(connection)
     connection.open = true
     connection.opened.resolve()
     this.#options.onOpen?.(connection)

@@ -12,7 +12,7 @@ export type Lane = 'main' | 'bulk'
 /** The lanes of every connection. */
 export const lanes: readonly Lane[] = ['main', 'bulk']
 
-/** The options of an RPC call. The default lane is `main`. */
+/** The options of an RPC call. The default lane is `main`. On `bulk`, progress extends the timeout. */
 export type RequestOptions = { readonly timeoutMs: number; readonly lane?: Lane }
 
 /** A connected peer and its hello. */
@@ -56,6 +56,8 @@ export type GossipTraffic = { readonly sentBytes: number; readonly receivedBytes
 interface Routing {
   /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
   unreachable(): MemberId[]
+  /** Returns the member's latest hello if the direct link drops full-size packets, otherwise null. */
+  findBlackHole(member: MemberId): Hello | null
   /** Records which members `member` does not reach directly. */
   setUnreachableFrom(member: MemberId, unreachable: readonly MemberId[]): void
 }

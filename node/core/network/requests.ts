@@ -11,6 +11,8 @@ import type { PeerTable } from './peer-table.ts'
  * `overloaded`.
  */
 const pendingRequestsMax = 4_096
+/** Progress extends a timeout up to this, because the bytes may belong to other requests. */
+const extendedTimeoutMsMax = 180_000
 
 type PendingRequest = {
   kind: string
@@ -32,6 +34,7 @@ export class PendingRequests {
   readonly #pipe: Pipe
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 1
+  #progressCount = 0
 
   constructor(table: PeerTable, pipe: Pipe) {
     this.#table = table
@@ -54,12 +57,23 @@ export class PendingRequests {
     if (result === 'too-large')
       return Promise.reject(notSentError(result, `${kind} does not fit into a frame`))
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#table.clock.timer(timeoutMs, () => {
-        this.#pending.delete(id)
-        reject(new SoukError('outcome-unknown', `no response to ${kind} within ${timeoutMs} ms`))
-      })
-      this.#pending.set(id, { kind, responseSchema, resolve, reject, cancelTimer })
+      const wait = (waitedMs: number): void => {
+        const progressBefore = this.#progressCount
+        const cancelTimer = this.#table.clock.timer(timeoutMs, () => {
+          const isAdvancing = this.#progressCount > progressBefore
+          if (isAdvancing && waitedMs < extendedTimeoutMsMax) return wait(waitedMs + timeoutMs)
+          this.#pending.delete(id)
+          reject(new SoukError('outcome-unknown', `no response to ${kind} within ${waitedMs} ms`))
+        })
+        this.#pending.set(id, { kind, responseSchema, resolve, reject, cancelTimer })
+      }
+      wait(timeoutMs)
     })
+  }
+
+  /** Records that a large frame is advancing, which gives each outstanding request its timeout once more. */
+  onProgress(): void {
+    this.#progressCount += 1
   }
 
   /** Validates a response and settles its request. Responses that arrive after the timeout are ignored. */

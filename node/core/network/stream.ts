@@ -30,6 +30,7 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   error: 4,
   ping: 4,
   pong: 4,
+  progress: 4,
   // Handshake frames are few and essential.
   proof: Infinity,
   hello: Infinity,
@@ -121,6 +122,7 @@ export class StreamPipe implements Pipe {
           this.#options.traffic.receivedBytes += Buffer.byteLength(text)
         link.receive(parsed)
       }
+      if (this.#reader.hasPartialFrame) link.onPartialFrame()
     } catch (error) {
       const { peer, lane, table } = this.#options
       // Unauthenticated peers share one throttle key, because they can invent any number of ids.

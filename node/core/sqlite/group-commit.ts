@@ -1,6 +1,7 @@
 import type { CancelTimer } from '../../util/clock.ts'
 import type { Environment } from '../../util/environment.ts'
 import { afterBurst } from '../../util/timing.ts'
+import { WaitMeter } from '../../util/wait-meter.ts'
 import type { Connection, Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
@@ -39,13 +40,14 @@ export class GroupCommit {
   #waiting: PendingWrite[] = []
   #later: Pick<PendingWrite, 'work' | 'resolve'>[] = []
   #cancelLater: CancelTimer | null = null
-  /** The monotonic time since which writes wait for an fsync or a WAL restart, or null. */
-  #flushingSinceMs: number | null = null
+  /** Times the waits for an fsync or a WAL restart. */
+  readonly waits: WaitMeter
   #failures = 0
 
   constructor(context: Pick<Environment, 'clock' | 'metrics'>, local: Database, onDiskFull: () => void) {
     this.#context = context
     this.#local = local
+    this.waits = new WaitMeter(context.clock)
     this.#onDiskFull = onDiskFull
   }
 
@@ -59,14 +61,14 @@ export class GroupCommit {
 
   /** Whether the disk has not finished an fsync for seconds. */
   get isHung(): boolean {
-    return this.#context.clock.monotonicMs() - (this.#flushingSinceMs ?? Infinity) >= hungAfterMs
+    return this.waits.currentMs >= hungAfterMs
   }
 
   /** Runs the synchronous writes of `work` in the next transaction, and resolves once that is durable. */
   write(work: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject })
-      if (this.#waiting.length === 1 && this.#flushingSinceMs === null) this.#flushSoon()
+      if (this.#waiting.length === 1 && !this.waits.isWaiting) this.#flushSoon()
     })
   }
 
@@ -93,9 +95,9 @@ export class GroupCommit {
   }
 
   #flushAfterRestart(restart: Promise<void>): void {
-    this.#flushingSinceMs = this.#context.clock.monotonicMs()
+    this.waits.begin()
     void restart.then(() => {
-      this.#flushingSinceMs = null
+      this.waits.end()
       this.#flushSoon()
     })
   }
@@ -103,7 +105,7 @@ export class GroupCommit {
   #flush(): void {
     const batch = this.#waiting
     const later = this.#later
-    if (this.#flushingSinceMs !== null || batch.length + later.length === 0) return
+    if (this.waits.isWaiting || batch.length + later.length === 0) return
     const restart = this.#local.pendingRestart()
     if (restart !== null) return this.#flushAfterRestart(restart)
     this.#waiting = []
@@ -123,10 +125,10 @@ export class GroupCommit {
       return
     }
     this.#later = []
-    this.#flushingSinceMs = startMs
+    this.waits.begin()
     this.#local.flushed().then(
       () => {
-        this.#flushingSinceMs = null
+        this.waits.end()
         metrics.observe('local_flush_duration_seconds', clock.monotonicMs() - startMs)
         for (const { resolve } of later) resolve()
         for (const { resolve } of batch) resolve()

@@ -3,6 +3,7 @@ import type { Application } from '../application.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
+import { rewriteFirstPage } from '../sqlite/write-ahead-log.ts'
 import { addRows } from './rows.ts'
 import { RunningNote } from './running-note.ts'
 
@@ -83,6 +84,11 @@ export class LocalDatabase {
     const sql = `INSERT OR REPLACE INTO meta (key, value) VALUES ('reserve', zeroblob(?))`
     this.#connection.run(sql, sizeBytes)
     this.#connection.run(`DELETE FROM meta WHERE key = 'reserve'`)
+  }
+
+  /** Gives the next fsync a page to write, and changes no row. Call it within a transaction. */
+  rewritePage(): void {
+    rewriteFirstPage(this.#connection.database)
   }
 
   /** Rows written since the database was opened. */

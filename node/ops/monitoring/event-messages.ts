@@ -86,6 +86,7 @@ const issueTexts: { readonly [trouble: string]: (node: string) => readonly [stri
   ],
   halted: (node) => [`${node} has stopped applying the log.`, `${node} has resumed applying the log.`],
   behind: (node) => [`The catalog of ${node} is behind.`, `The catalog of ${node} has caught up.`],
+  slow: (node) => [`${node} is far slower than the other nodes.`, `${node} is in service again.`],
   'no-route': (node) => [`${node} has no route to the primary.`, `${node} is in service again.`],
 }
 
@@ -129,6 +130,7 @@ const transferReasons: { readonly [trouble: string]: string } = {
   'disk-full': 'its disk is full',
   halted: 'it has stopped applying the log',
   behind: 'its catalog is behind',
+  slow: 'it is far slower than the other nodes',
 }
 
 /**

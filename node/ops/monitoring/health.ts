@@ -47,6 +47,7 @@ export type HealthIssue = {
     | 'unavailable'
     | 'replicating'
     | 'cut-link'
+    | 'slow'
     | 'certificate'
     | 'alias'
     | 'settings-differ'
@@ -127,6 +128,7 @@ export type HealthInput = {
   /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
   readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
   readonly backupDamage?: Damage | null
+  readonly slowNodes?: readonly HealthIssue[]
   /** The issues that other modules have found. */
   readonly added?: readonly HealthIssue[]
   /** This node's TLS certificate, if it serves HTTPS. */
@@ -153,6 +155,7 @@ export function computeHealth(input: HealthInput): Health {
     blocking,
     findSplitBrain(input),
     findClockJump(input),
+    ...(input.slowNodes ?? []),
     ...groupMemberIssues(input, input.primary !== null),
     ...describeCutLinks(input),
     findVoterShortage(input),

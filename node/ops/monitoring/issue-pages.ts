@@ -14,6 +14,7 @@ export const issuePages = {
   damaged: 'troubles/damaged-data',
   'no-route': 'troubles/cut-link',
   'cut-link': 'troubles/cut-link',
+  slow: 'troubles/slow-node',
   behind: 'troubles/replication-behind',
   'few-disks': 'troubles/replication-behind',
   'few-voters': 'troubles/replication-behind',

@@ -22,6 +22,7 @@ import {
   type MemberState,
 } from './health.ts'
 import { readSelfReport } from './self-report.ts'
+import { findSlowNodes } from './slow-nodes.ts'
 import { describeUpgrade } from './upgrade.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
@@ -154,7 +155,7 @@ export class StatusReporter {
       isMember: members.selfIsMember(),
       isRemoved: members.isRemoved(selfId),
       isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
-      refusal: members.refusal(),
+      refusal: members.refusal() ?? this.#options.links.explainIsolation(),
       primary: this.#primaryAddress()?.node ?? null,
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),
@@ -163,6 +164,7 @@ export class StatusReporter {
       aliases: this.#options.certificates.listAliases(),
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
+      slowNodes: findSlowNodes(this.#options),
       cutLinks: this.#options.links.cutLinks(),
       bucket: this.#options.bucketPeers.status(),
       failingBackups: this.#options.backupScheduler

@@ -22,3 +22,9 @@ export function startLoadMeter(clock: Clock): () => number {
   })
   return () => percent
 }
+
+/** Returns the CPU time that the calling thread has used. */
+export function readCpuTimeMs(): number {
+  const { user, system } = process.threadCpuUsage()
+  return (user + system) / 1_000
+}

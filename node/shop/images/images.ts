@@ -5,13 +5,10 @@ import { withValues } from '../../util/message.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
-import { imageGetRpc, imageStoreRpc } from './messages.ts'
+import { imageStoreRpc } from './messages.ts'
+import { ImageTransfers } from './transfers.ts'
 
-/**
- * RPC options for transferring an image. The timeout allows for 4 MB over a slow link between data centers.
- */
-const transferOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
-/** Total time allowed for copying an uploaded image to peers, or for fetching an image from them. */
+/** After this time, an upload or a fetch tries no further member. A transfer that advances continues. */
 const operationTimeoutMs = 15_000
 /**
  * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does
@@ -36,6 +33,7 @@ export type FetchResult = { readonly file: Uint8Array | null; readonly isAbsent:
 export class ImageService {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
+  readonly #transfers: ImageTransfers
   /** In-flight fetches, so that concurrent requests for one image share a transfer. */
   readonly #fetches = new Map<ImageName, Promise<FetchResult>>()
   readonly #onDemandFetches = new Set<ImageName>()
@@ -43,16 +41,15 @@ export class ImageService {
   constructor(context: ImageContext, inventory: ImageInventory) {
     this.#context = context
     this.#inventory = inventory
-    context.rpc.handle(imageStoreRpc, async (_from, { name, file }) => {
-      const bytes = Buffer.from(file, 'base64')
-      if (!isValidImageFile(name, bytes))
-        throw new SoukError('invalid-request', 'the file does not match the image hash')
-      await inventory.write(name, bytes, context.clusterTime.nowMs())
+    this.#transfers = new ImageTransfers(context, (name) => this.readLocal(name))
+    context.rpc.handle(imageStoreRpc, async (from, { name }) => {
+      const nowMs = context.clusterTime.nowMs()
+      const own = await this.readLocal(name)
+      const file = own ?? (await this.fetch(name, nowMs, from)).file
+      if (file === null) throw new SoukError('not-found', 'the image could not be downloaded')
+      // A known image is needed anew, and a fetch ignores a write that fails.
+      if (own !== null || !inventory.has(name)) await inventory.write(name, file, nowMs)
       return {}
-    })
-    context.rpc.handle(imageGetRpc, async (_from, { name }) => {
-      const file = await this.readLocal(name)
-      return { file: file === null ? null : Buffer.from(file).toString('base64') }
     })
   }
 
@@ -72,13 +69,12 @@ export class ImageService {
         withValues('the resized image must not exceed {count} bytes', { count: imageSizeBytesMax }),
       )
     await this.#inventory.write(name, file, clusterTime.nowMs())
-    return { name, ...(await this.#replicate(name, file)) }
+    return { name, ...(await this.#replicate(name)) }
   }
 
-  async #replicate(name: ImageName, file: Uint8Array): Promise<Omit<ImageUploadResult, 'name'>> {
-    const { clock, logger, members, rpc, failureDetector, selfId, nodeConfig } = this.#context
+  async #replicate(name: ImageName): Promise<Omit<ImageUploadResult, 'name'>> {
+    const { clock, logger, members, failureDetector, selfId, nodeConfig } = this.#context
     const wanted = nodeConfig.cartAcks
-    const request = { name, file: Buffer.from(file).toString('base64') }
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const others = this.#rankPeers()
     const failed: MemberId[] = []
@@ -88,7 +84,7 @@ export class ImageService {
     while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
-        await rpc.request(member, imageStoreRpc, request, transferOptions)
+        await this.#transfers.push(member, name)
         acks += 1
       } catch (error) {
         if (!isSoukError(error)) throw error
@@ -148,27 +144,22 @@ export class ImageService {
     return null
   }
 
-  /** Fetches an image from the first live member that has it, and stores it if there is disk space. */
-  async fetch(name: ImageName, neededAtMs: number): Promise<FetchResult> {
+  /** Fetches an image from `source` or else any live member, and stores it if there is disk space. */
+  async fetch(name: ImageName, neededAtMs: number, source?: MemberId): Promise<FetchResult> {
     return await this.#fetches.getOrInsertComputed(name, () =>
-      this.#fetchFromPeers(name, neededAtMs).finally(() => this.#fetches.delete(name)),
+      this.#fetchFromPeers(name, neededAtMs, source).finally(() => this.#fetches.delete(name)),
     )
   }
 
-  async #fetchFromPeers(name: ImageName, neededAtMs: number): Promise<FetchResult> {
-    const { clock, logger, rpc } = this.#context
+  async #fetchFromPeers(name: ImageName, neededAtMs: number, source?: MemberId): Promise<FetchResult> {
+    const { clock, logger } = this.#context
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const denied = new Set<MemberId>()
-    for (const member of this.#rankPeers()) {
+    for (const member of source === undefined ? this.#rankPeers() : [source]) {
       if (clock.monotonicMs() > endMs) break
-      const response = await rpc.tryRequest(member, imageGetRpc, { name }, transferOptions)
-      if (response === null) continue
-      const file = Buffer.from(response.file ?? '', 'base64')
-      if (!isValidImageFile(name, file)) {
-        if (response.file !== null) logger.warn({ member, image: name }, 'a member sent a corrupt image')
-        denied.add(member)
-        continue
-      }
+      const file = await this.#transfers.download(member, name)
+      if (file === 'absent') denied.add(member)
+      if (typeof file === 'string') continue
       // The image can still be served if the local disk is full.
       await this.#inventory.write(name, file, neededAtMs).catch((error: unknown) => {
         logger.warn({ image: name, reason: String(error) }, 'failed to store a fetched image')
@@ -178,13 +169,13 @@ export class ImageService {
     return { file: null, isAbsent: this.#rankPeers().every((member) => denied.has(member)) }
   }
 
-  /** Returns the live peers in random order, those in other zones first. */
+  /** Returns the live peers in random order, those in other zones first and slow ones last. */
   #rankPeers(): MemberId[] {
     const { members, failureDetector, random, selfId } = this.#context
     const zone = members.get(selfId)?.zone
-    const ranked = failureDetector
-      .livePeers()
-      .map((id) => ({ id, rank: random.next() + (members.get(id)?.zone === zone ? 1 : 0) }))
+    const getGroup = (id: MemberId): number =>
+      failureDetector.isSlow(id) ? 2 : Number(members.get(id)?.zone === zone)
+    const ranked = failureDetector.livePeers().map((id) => ({ id, rank: random.next() + getGroup(id) }))
     return ranked.toSorted((one, other) => one.rank - other.rank).map(({ id }) => id)
   }
 }

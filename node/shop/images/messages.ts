@@ -5,8 +5,8 @@ import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
 import { imageNameSchema } from '../../util/image.ts'
 
-/** A whole image file in base64. It is sent as one message, no larger than a snapshot chunk. */
-const file = text().max(6 * 1024 * 1024)
+/** The most bytes of an image in one message. */
+export const chunkSizeBytesMax = 1024 * 1024
 
 const cursor = text().max(100)
 
@@ -23,17 +23,25 @@ export const imageListRpc = rpc('image-list', {
   }),
 })
 
-/** Stores an image. The response is sent once the file is durable. */
+/** Makes a member download an image from the caller. The response is sent once the file is durable. */
 export const imageStoreRpc = rpc('image-store', {
-  request: z.object({ name: imageNameSchema, file }),
+  request: z.object({ name: imageNameSchema }),
   response: z.object({}),
 })
 
-/** Returns a member's copy of an image. */
+/** Returns a part of a member's copy of an image. A part shorter than `sizeBytesMax` is the last. */
 export const imageGetRpc = rpc('image-get', {
-  request: z.object({ name: imageNameSchema }),
-  /** `file` is null if the member does not have the image. */
-  response: z.object({ file: file.nullable() }),
+  request: z.object({
+    name: imageNameSchema,
+    offset: z.int().min(0),
+    sizeBytesMax: z.int().min(1).max(chunkSizeBytesMax),
+  }),
+  /** `bytes` is in base64, or null if the member does not have the image. */
+  response: z.object({
+    bytes: text()
+      .max(2 * chunkSizeBytesMax)
+      .nullable(),
+  }),
 })
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Checks availability during faults. Catalog reads at a live node never fail. Cart changes succeed within two
  * seconds while two members of the server set are live. Orders are accepted within two seconds of a quorum
- * being connected.
+ * being connected. A slow node has 30 seconds to step back, and then counts as one that is down.
  */
 
 import { cartChangeKinds, type Attempt, type History, type Operation } from '../history.ts'
@@ -86,6 +86,7 @@ export function cartChanges(history: History, timeline: Timeline): CartChanges {
   )
   const counted = changes.filter(({ input, calledMs, returnedMs }) => {
     const untilMs = Math.min(returnedMs, calledMs + limitMs)
+    if (timeline.hadSlowNode(calledMs, untilMs)) return false
     if (timeline.hasAtMostUnavailable(1, calledMs, untilMs)) return true
     const set = findServerSet(input.user ?? '', untilMs)
     return set !== null && timeline.hasAvailable(set, 2, calledMs, untilMs)
@@ -145,7 +146,7 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
   return history.operations.flatMap((operation) => {
     const { kind, calledMs } = operation
     const returnedMs = respondedAtMs(operation)
-    if (kind !== 'order.place') return []
+    if (kind !== 'order.place' || timeline.hadSlowNode(calledMs, returnedMs)) return []
     const stableMs = timeline.stableMajoritySince(returnedMs)
     // The home server is needed too, so at most one node may be down.
     if (stableMs === null || !timeline.hasAtMostUnavailable(1, Math.max(calledMs, stableMs), returnedMs))

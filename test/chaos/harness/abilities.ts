@@ -111,10 +111,22 @@ async function tryFsync(): Promise<string> {
   return 'strace'
 }
 
-/** The strace arguments that make every fsync of a running process fail. */
-export function fsyncArguments(pid: number): string[] {
+/** The strace arguments that make every fsync of a running process fail, or have another fault. */
+export function fsyncArguments(pid: number, fault = 'error=EIO'): string[] {
   const calls = 'fsync,fdatasync'
-  return ['-f', '-p', String(pid), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=EIO`]
+  return ['-f', '-p', String(pid), '-e', `trace=${calls}`, '-e', `inject=${calls}:${fault}`]
+}
+
+/** Delays every fsync of a running process. Returns a function that ends that. */
+export async function throttleFsyncs(pid: number, delayMs: number): Promise<() => Promise<void>> {
+  const strace = spawn('strace', fsyncArguments(pid, `delay_exit=${1_000 * delayMs}`), { stdio: 'ignore' })
+  await once(strace, 'spawn')
+  const ended = once(strace, 'close')
+  return async () => {
+    if (strace.exitCode !== null) throw new Error(`strace has ended early, with ${strace.exitCode}`)
+    strace.kill('SIGTERM')
+    await ended
+  }
 }
 
 /**

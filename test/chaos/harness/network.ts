@@ -14,8 +14,14 @@ export type NodeAddress = {
   /** The command prefix that runs a program in the node's namespace. */
   readonly prefix: readonly string[]
 }
-/** What a firewall does with the packets of a cut: it drops them, or responds with a reset. */
-export type CutMode = 'drop' | 'reject'
+/** What a firewall does with the packets of a cut, as rules of nft. */
+const verdicts = {
+  drop: 'drop',
+  reject: 'tcp flags & rst == 0 reject with tcp reset',
+  lose: 'numgen random mod 100 < 30 drop',
+  'drop-large': 'meta length > 1400 drop',
+}
+export type CutMode = keyof typeof verdicts
 export type Pair = readonly [from: string, to: string]
 
 export interface Network {
@@ -102,7 +108,7 @@ export class Namespaces implements Network {
   }
 
   async cut(pairs: readonly Pair[], mode: CutMode): Promise<void> {
-    const verdict = mode === 'drop' ? 'drop' : 'tcp flags & rst == 0 reject with tcp reset'
+    const verdict = verdicts[mode]
     await Promise.all(
       this.#indexes.map(async (index) => {
         const rules = pairs

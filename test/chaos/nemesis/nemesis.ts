@@ -11,6 +11,7 @@ import { networkFaults } from './network-faults.ts'
 import { lightOperatorFaults, operatorFaults } from './operator-faults.ts'
 import { lightProcessFaults, processFaults } from './process-faults.ts'
 import type { Fault, Scene } from './scene.ts'
+import { slowFaults } from './slow-faults.ts'
 import { killBeforeReplication } from './unreplicated-orders.ts'
 
 /** The pause between faults, usually too short for the cluster to settle. */
@@ -24,7 +25,8 @@ const roundsOfAll = 1
 
 const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults, killBeforeReplication]
 const lightFaults = [...lightProcessFaults, ...lightOperatorFaults]
-export const faultKinds = new Set([...heavyFaults, ...lightFaults].map(({ kind }) => kind))
+const allFaults = [...heavyFaults, ...lightFaults, ...slowFaults]
+export const faultKinds = new Set(allFaults.map(({ kind }) => kind))
 
 /** The faults of the short run, in their order. Few of them restart a node, which takes the most time. */
 export const shortRunKinds = [
@@ -42,13 +44,14 @@ const recoveryMs = 1_000
 
 /** Returns whether one of these kinds of faults needs the ability. */
 export function needsAbility(kinds: readonly string[], name: AbilityName): boolean {
-  return [...heavyFaults, ...lightFaults].some(({ kind, needs }) => needs === name && kinds.includes(kind))
+  return allFaults.some(({ kind, needs }) => needs === name && kinds.includes(kind))
 }
 
 export class Nemesis {
   readonly #scene: Scene
   readonly #heavy: readonly Fault[]
   readonly #light: readonly Fault[]
+  readonly #slow: readonly Fault[]
 
   constructor(scene: Scene, only: readonly string[] | null) {
     this.#scene = scene
@@ -57,6 +60,7 @@ export class Nemesis {
       (needs === undefined || abilities[needs].available) && (only === null || only.includes(kind))
     this.#heavy = heavyFaults.filter(isPossible)
     this.#light = lightFaults.filter(isPossible)
+    this.#slow = slowFaults.filter(isPossible)
   }
 
   /** Injects faults until the run is over. Everything has healed when it resolves. */
@@ -64,11 +68,16 @@ export class Nemesis {
     await Promise.all([this.#injectHeavyFaults(), this.#injectLightFaults()])
   }
 
+  /** Injects each fault of a slow host once. They take too long to be drawn at random. */
+  async runSlowFaults(): Promise<void> {
+    await this.runInOrder(this.#slow.map(({ kind }) => kind))
+  }
+
   /** Injects one fault of each of these kinds in turn, except those that this machine does not support. */
   async runInOrder(kinds: readonly string[]): Promise<void> {
     const scene = this.#scene
     for (const kind of kinds) {
-      const fault = [...this.#heavy, ...this.#light].find((one) => one.kind === kind)
+      const fault = [...this.#heavy, ...this.#light, ...this.#slow].find((one) => one.kind === kind)
       if (fault === undefined || scene.isOver()) continue
       await until(`"${kind}" is injected`, async () =>
         (await fault.perform(scene)) ? null : 'it found no target',

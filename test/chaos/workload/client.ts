@@ -132,7 +132,9 @@ export class Client {
   #pick(): Host {
     const { cluster, recorder, random } = this.#options
     const nowMs = recorder.nowMs()
-    const answering = cluster.hosts.filter(({ name }) => (this.#avoidedUntilMs.get(name) ?? 0) <= nowMs)
+    const answering = cluster.hosts.filter(
+      ({ name, condition }) => condition !== 'avoided' && (this.#avoidedUntilMs.get(name) ?? 0) <= nowMs,
+    )
     return random.pick(answering.length === 0 ? cluster.hosts : answering)
   }
 }

@@ -6,6 +6,7 @@ import { Operators } from './operators.ts'
 import { processFaults } from './process-faults.ts'
 import type { Action, Scene } from './scene.ts'
 import { secretFaults } from './secret-faults.ts'
+import { slowHostFaults } from './slow-hosts.ts'
 
 /** The pause between faults, short enough that they sometimes overlap. */
 const quietMinMs = 200
@@ -26,6 +27,7 @@ export class Nemesis {
     const all = [
       ...processFaults(scene),
       ...networkFaults(scene),
+      ...slowHostFaults(scene),
       ...secretFaults(scene),
       ...this.operators.actions(),
     ]
@@ -55,6 +57,7 @@ export class Nemesis {
     const { cluster } = this.#scene
     this.#scene.isOver = true
     dead?.kill()
+    for (const repair of this.#scene.repairs.splice(0)) repair()
     cluster.network.heal()
     cluster.network.nodeConfig = { ...healthyNetwork }
     for (const host of cluster.inService) {

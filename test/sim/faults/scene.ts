@@ -22,6 +22,8 @@ export class Scene {
   readonly backupDisk = new BackupDisk()
   /** Set when healing begins. Cancels everything scheduled with `later`. */
   isOver = false
+  /** Called when healing begins. */
+  readonly repairs: (() => void)[] = []
   /** No new fault is injected before this time. */
   quietUntilMs = 0
 

@@ -68,6 +68,8 @@ type DiskOptions = {
   readonly clock: Clock
   /** Null makes fsync instantaneous. */
   readonly flushTimes: FlushTimes | null
+  /** Returns the time that a throttled volume adds to each fsync. */
+  readonly throttleMs?: () => number
   /**
    * The durable state of stores whose unsynced writes from the previous process are still in the page cache.
    */
@@ -276,6 +278,8 @@ export class FaultyDisk {
     connection.flushed = async () => {
       const { clock, flushTimes } = this.#options
       if (flushTimes !== null) await pause(clock, flushTimes.nextMs())
+      const throttleMs = this.#options.throttleMs?.() ?? 0
+      if (throttleMs > 0) await pause(clock, throttleMs)
       this.#onLoss?.()
       if (this.#onLoss !== null) throw new UnlinkedFileError(`${name}.db`, 'was deleted (simulated)')
       if (this.#failingFlush === name) this.#fail(name)

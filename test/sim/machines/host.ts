@@ -144,6 +144,8 @@ export class Host {
   install: ((stores: OpenedStores) => void) | null = null
   /** The CPU load that it reports. */
   loadPercent = 5
+  /** The time that each fsync takes in addition, also after a restart. */
+  diskThrottleMs = 0
   #disks = 1
   /** Whether a graceful stop is in progress. A start requested meanwhile is deferred until it ends. */
   #stopping = false
@@ -224,6 +226,7 @@ export class Host {
       catalogVersionsMax,
       clock,
       flushTimes,
+      throttleMs: () => this.diskThrottleMs,
       flushed: this.#flushed,
     })
     const logger = this.#logger(clock)
@@ -254,6 +257,7 @@ export class Host {
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
+      cpuTimeMs: () => (clock.monotonicMs() * this.loadPercent) / 100,
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,

@@ -44,6 +44,15 @@ export const healthyNetwork: NetworkSettings = {
   reorder: false,
 }
 
+/** What TCP makes of one direction of a bad link. */
+export type LinkQuality = {
+  /** The probability that a frame is retransmitted, which also delays all frames behind it. */
+  readonly loss?: number
+  readonly bytesPerSecond?: number
+  /** A frame above this size never arrives, nor does any later one of its connection. */
+  readonly frameSizeBytesMax?: number
+}
+
 /** How long until connections to a partitioned or paused peer close. libp2p's pings take 12.6 s. */
 export const silentCloseMs = 12_000
 
@@ -104,6 +113,8 @@ export class SimNetwork {
    * Returns the extra time that a dial takes, as on a busy machine. The port responds to probes meanwhile.
    */
   dialDelayMs: (from: MemberId, to: MemberId | null) => number = () => 0
+  /** Returns the one-way latency that the distance between two nodes adds. */
+  distanceMs: (from: MemberId, to: MemberId) => number = () => 0
   /** Webhook endpoints by URL. */
   readonly receivers = new Map<string, (request: OutgoingPost) => PostResponse>()
   /** Maps each URL that webhook validation rejects to the reason. */
@@ -120,12 +131,16 @@ export class SimNetwork {
   /** A running hash of all deliveries. Equal values mean identical runs. */
   trace = 0
   delivered = 0
+  /** Until when a bad link holds up some frame, even if it has been repaired. */
+  congestedUntilMs = 0
   readonly #nodes = new Map<MemberId, SimTransport>()
   readonly #wires = new Set<SimWire>()
   /** Directed cuts, `from>to`. */
   readonly #blocked = new Set<string>()
   /** Directed cuts of the direct link only, `from>to`. */
   readonly #cutLinks = new Map<string, CutMode>()
+  /** Directed bad links, `from>to`. */
+  readonly #qualities = new Map<string, LinkQuality>()
   /** Addresses of powered-off machines, where connections time out instead of being refused. */
   readonly #dark = new Set<string>()
 
@@ -174,6 +189,16 @@ export class SimNetwork {
     this.#closeIfStillSilent()
   }
 
+  /** Degrades one direction of the direct link, or repairs it with null. */
+  degradeLink(from: MemberId, to: MemberId, quality: LinkQuality | null): void {
+    if (quality === null) this.#qualities.delete(`${from}>${to}`)
+    else this.#qualities.set(`${from}>${to}`, quality)
+  }
+
+  getQuality(from: MemberId, to: MemberId): LinkQuality | undefined {
+    return this.#qualities.size === 0 ? undefined : this.#qualities.get(`${from}>${to}`)
+  }
+
   restoreLink(from: MemberId, to: MemberId): void {
     this.#cutLinks.delete(`${from}>${to}`)
   }
@@ -201,6 +226,7 @@ export class SimNetwork {
 
   heal(): void {
     this.#cutLinks.clear()
+    this.#qualities.clear()
     this.#blocked.clear()
   }
 
@@ -242,7 +268,8 @@ export class SimNetwork {
   /** Whether no link is cut and latency is normal. */
   get isHealthy(): boolean {
     return (
-      this.#blocked.size + this.#cutLinks.size === 0 &&
+      this.#blocked.size + this.#cutLinks.size + this.#qualities.size === 0 &&
+      this.scheduler.nowMs >= this.congestedUntilMs &&
       this.nodeConfig.delayMaxMs <= healthyNetwork.delayMaxMs
     )
   }

@@ -174,7 +174,9 @@ export class SimTransport implements Transport {
     const network = this.#network
     this.#gossipSentBytes += text.length
     if (network.random.chance(network.nodeConfig.loss) || network.isBlocked(this.id, to)) return
-    network.scheduler.after(network.delayMs(), () => {
+    // Gossip bypasses the simulated wires, so a bad link loses what it would delay.
+    if (network.getQuality(this.id, to) !== undefined) return
+    network.scheduler.after(network.delayMs() + network.distanceMs(this.id, to), () => {
       const node = network.node(to)
       if (node === undefined || network.isBlocked(this.id, to)) return
       node.clock.run(() => node.#gossipFrom(this.id, topic, text, messageId, author))

@@ -14,6 +14,12 @@ const retransmitMs = 200
 /** The send buffer limit, as in production, so that a slow peer cannot exhaust the sender's memory. */
 const inFlightBytesMax = 16 * 1024 * 1024
 
+/** How long the path monitor takes to close a stalled connection to a member that accepts new ones. */
+const stalledCloseMs = 3_000
+/** The receiver gets a large frame in parts of this size, which are Noise's messages. */
+const partSizeBytes = 64 * 1024
+const retransmissionsMax = 4
+
 type Endpoint = {
   readonly transport: SimTransport
   connection: PeerConnection | null
@@ -22,10 +28,12 @@ type Endpoint = {
   inFlightBytes: number
   /** Ordered frames arrive no earlier than this time. */
   lastArrivalMs: number
+  /** Until when a bad link is busy with the frames toward this endpoint. Infinity if one is stuck. */
+  busyUntilMs: number
 }
 
 function createEndpoint(transport: SimTransport): Endpoint {
-  return { transport, connection: null, closed: false, inFlightBytes: 0, lastArrivalMs: 0 }
+  return { transport, connection: null, closed: false, inFlightBytes: 0, lastArrivalMs: 0, busyUntilMs: 0 }
 }
 
 /** A simulated TCP connection between two transports, carrying both lanes. */
@@ -136,6 +144,8 @@ export class SimWire {
   }
 
   #transmit(from: Endpoint, to: Endpoint, lane: Lane, kind: Frame['kind'], text: string): void {
+    this.#occupy(from, to, lane, text.length)
+    if (to.busyUntilMs === Infinity) return
     to.inFlightBytes += text.length
     this.#arrive(
       from,
@@ -153,6 +163,35 @@ export class SimWire {
     )
   }
 
+  /** Adds the time that a bad link takes for a frame. */
+  #occupy(from: Endpoint, to: Endpoint, lane: Lane, sizeBytes: number): void {
+    const { random, scheduler } = this.#network
+    const quality = this.#network.getQuality(from.transport.id, to.transport.id)
+    if (quality === undefined || to.busyUntilMs === Infinity) return
+    const congest = (forMs: number): void => {
+      this.#network.congestedUntilMs = Math.max(this.#network.congestedUntilMs, scheduler.nowMs + forMs)
+    }
+    const { loss = 0, bytesPerSecond = Infinity } = quality
+    if (sizeBytes > (quality.frameSizeBytesMax ?? Infinity)) {
+      to.busyUntilMs = Infinity
+      const closeMs = to.connection?.open === true ? stalledCloseMs : 2 * stalledCloseMs
+      scheduler.after(closeMs, () => this.timeOut())
+      return congest(closeMs)
+    }
+    let losses = 0
+    while (losses < retransmissionsMax && random.chance(loss)) losses += 1
+    const waitMs = Math.max(to.busyUntilMs - scheduler.nowMs, retransmitMs * (2 ** losses - 1))
+    const toDelayMs = (bytes: number): number => waitMs + (1_000 * bytes) / bytesPerSecond
+    const receivePart = (): void => {
+      to.connection?.markActive()
+      to.connection?.links.get(lane)?.onPartialFrame()
+    }
+    for (let bytes = partSizeBytes; bytes < sizeBytes; bytes += partSizeBytes)
+      scheduler.after(toDelayMs(bytes), () => to.transport.clock.run(receivePart))
+    to.busyUntilMs = scheduler.nowMs + toDelayMs(sizeBytes)
+    congest(toDelayMs(sizeBytes))
+  }
+
   /**
    * Runs `callback` in the receiving node after a delay, unless the direction is cut at departure or arrival.
    */
@@ -168,7 +207,9 @@ export class SimWire {
     }
     if (network.isBlocked(fromId, toId)) return cut()
     const { nowMs } = network.scheduler
-    const atMs = Math.max(nowMs + network.delayMs(), overtakes ? 0 : to.lastArrivalMs)
+    if (to.busyUntilMs === Infinity) return
+    const travelMs = network.delayMs() + network.distanceMs(fromId, toId)
+    const atMs = Math.max(Math.max(nowMs, to.busyUntilMs) + travelMs, overtakes ? 0 : to.lastArrivalMs)
     if (!overtakes) to.lastArrivalMs = atMs
     network.scheduler.after(atMs - nowMs, () => {
       if (network.isBlocked(fromId, toId)) cut()

@@ -12,6 +12,7 @@ import { bucketMutants } from './bucket-mutants.ts'
 import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
+import { latencyMutants } from './latency-mutants.ts'
 import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
 import { rescueMutants } from './rescue-mutants.ts'
@@ -28,6 +29,7 @@ const groups = {
   catalog: catalogMutants,
   carts: cartMutants,
   images: imageMutants,
+  latency: latencyMutants,
   security: securityMutants,
   bucket: bucketMutants,
   timelines: timelineMutants,

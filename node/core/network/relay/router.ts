@@ -8,6 +8,7 @@ import type { CancelTimer } from '../../../util/clock.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { alignedDelayMs } from '../../../util/timing.ts'
 import type { RelayFrame } from '../frames.ts'
+import type { Hello } from '../handshake.ts'
 import type { Link } from '../link.ts'
 import { pingAfterTicks, type PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
@@ -90,6 +91,10 @@ export class Router {
   /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */
   unreachable(): MemberId[] {
     return [...this.#routes].filter(([, { downTicks }]) => downTicks >= failAfterTicks).map(([id]) => id)
+  }
+
+  findBlackHole(member: MemberId): Hello | null {
+    return this.#table.blackHoles.find(member)
   }
 
   /** Records which members `member` can't reach directly, so that it is not chosen as a relay to them. */

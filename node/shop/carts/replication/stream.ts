@@ -77,7 +77,7 @@ export class CartStream {
       if (isStored) acks += 1
       if (isStored && this.#isInOtherZone(member)) needsOtherZone = false
       if (waiting.size === 0) this.#finish(item, acks > others.length)
-      const awaitsZone = needsOtherZone && waiting.values().some((other) => this.#isInOtherZone(other))
+      const awaitsZone = needsOtherZone && waiting.values().some((other) => this.#isPreferred(other))
       if (waiting.size > 0 && (acks < wanted || awaitsZone)) return
       cancel()
       resolve(acks)
@@ -101,15 +101,20 @@ export class CartStream {
     return members.get(member)?.zone !== members.get(selfId)?.zone
   }
 
+  /** Like a dead member, a slow one is not waited for just because it is in another zone. */
+  #isPreferred(member: MemberId): boolean {
+    return this.#isInOtherZone(member) && !this.#context.failureDetector.isSlow(member)
+  }
+
   /**
-   * Sorts members by preference for the acks that a response needs: other zones first, then clockwise from
-   * this node in the ring of ids. Each node so has one partner for most carts, which makes batches larger and
-   * spreads the load evenly.
+   * Sorts members by preference for the acks that a response needs: other zones first and slow members last,
+   * then clockwise from this node in the ring of ids. Each node so has one partner for most carts, which
+   * makes batches larger and spreads the load evenly.
    */
   #rank(members: MemberId[]): MemberId[] {
-    const { selfId } = this.#context
+    const { failureDetector, selfId } = this.#context
     const group = (member: MemberId): number =>
-      (this.#isInOtherZone(member) ? 0 : 2) + Number(member < selfId)
+      (failureDetector.isSlow(member) ? 4 : this.#isInOtherZone(member) ? 0 : 2) + Number(member < selfId)
     return members.sort((one, other) => group(one) - group(other) || (one < other ? -1 : 1))
   }
 

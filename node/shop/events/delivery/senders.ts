@@ -118,7 +118,9 @@ export class Senders<Result extends object> {
   /** Returns the other members that may send, always in the same order. */
   listOthers(): MemberId[] {
     const { failureDetector, members } = this.#context
-    return failureDetector.livePeers().filter((id) => members.get(id)?.draining === false)
+    return failureDetector
+      .livePeers()
+      .filter((id) => members.get(id)?.draining === false && !failureDetector.isSlow(id))
   }
 
   /** Returns how many attempts a member is making. */

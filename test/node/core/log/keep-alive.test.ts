@@ -50,17 +50,6 @@ test('an entry that waits for the disk of a follower is not sent again', async (
   expect(appends).toHaveLength(2)
 })
 
-test('a primary whose disk stays slow is replaced, unless the other disks are as slow', async () => {
-  const cluster = new DriverCluster(3)
-  const primary = await cluster.elected()
-  for (const node of cluster.nodes) node.flushMs = 2_000
-  for (let count = 0; count < 20; count += 1) await commit(cluster, primary)
-  expect(primary.isPrimary).toBe(true)
-  for (const node of cluster.nodes) if (node !== primary) node.flushMs = 0
-  for (let count = 0; count < 20 && primary.isPrimary; count += 1) await commit(cluster, primary)
-  await cluster.elected(10_000, primary)
-})
-
 test('a primary whose disk hangs is replaced', async () => {
   const cluster = new DriverCluster(3)
   const primary = await cluster.elected()

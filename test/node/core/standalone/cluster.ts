@@ -87,6 +87,7 @@ export class CounterCluster {
       hasher: { hash: async () => '', verify: async () => false },
       signer: { sign: () => [], verify: () => false },
       loadPercent: () => 0,
+      cpuTimeMs: () => 0,
       diskSpace: () => ({ freeBytes: 2 ** 30, sizeBytes: 2 ** 31 }),
       currentTrace: () => undefined,
       currentActor: () => undefined,

@@ -120,10 +120,12 @@ test('a corrupt image is fetched again, and a file with a wrong hash is rejected
   kept?.file.subarray(-100).fill(0)
   expect(await isServed(cluster, second, name)).toBe(true)
   expect(second.images.files.get(name)?.file).toEqual(first.images.files.get(name)?.file)
-  const file = Buffer.from('something else').toString('base64')
-  const sent = cluster.request(first, second, imageStoreRpc, { name, file })
-  await expect(cluster.run(sent)).rejects.toMatchObject({ code: 'invalid-request' })
-  expect(await cluster.run(first.api.images.size('0'.repeat(32) as ImageName, 160))).toBeNull()
+  second.images.files.clear()
+  first.parts.images.readLocal = async () => Buffer.from('something else')
+  const sent = cluster.request(first, second, imageStoreRpc, { name })
+  await expect(cluster.run(sent)).rejects.toMatchObject({ code: 'not-found' })
+  expect(second.images.files.has(name)).toBe(false)
+  expect(await cluster.run(second.api.images.size('0'.repeat(32) as ImageName, 160))).toBeNull()
 })
 
 test('an image is deleted after 90 days without a reference', async () => {

@@ -1,0 +1,48 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { throttleFsyncs } from '../../test/chaos/harness/abilities.ts'
+import { runLoad, type Cluster } from '../cluster.ts'
+import { defineScenario, type Run } from '../scenario.ts'
+import { createAddition, createGuest, cycle } from '../shop.ts'
+import { median } from '../statistics.ts'
+
+const fsyncMs = 3_000
+const guestsCount = 4
+const pauseMs = 200
+
+async function measure({ scale }: Run, cluster: Cluster) {
+  const primary = await cluster.primary()
+  const { url, pid } = cluster.nodes.find(({ node }) => node !== primary.node)!
+  const guests = await Promise.all(Array.from({ length: guestsCount }, () => createGuest(cluster, url)))
+  const add = async (durationMs: number) => {
+    const waitsMs: number[] = []
+    let errors = 0
+    await runLoad({ connections: guestsCount, durationMs }, async (number) => {
+      const sentMs = performance.now()
+      const request = createAddition(cycle(guests, number), number)
+      if ((await cluster.http.send(url, '/api/cart/items', request)).status !== 200) errors += 1
+      waitsMs.push(performance.now() - sentMs)
+      await sleep(pauseMs)
+    })
+    return { medianMs: median(waitsMs), longestMs: Math.max(...waitsMs), errors }
+  }
+  const healthy = await add(scale(3_000))
+  const repair = await throttleFsyncs(pid ?? 0, scale(fsyncMs))
+  try {
+    await add(scale(30_000))
+    return { ...(await add(scale(15_000))), healthyMs: healthy.medianMs }
+  } finally {
+    await repair()
+  }
+}
+
+/** Additions that enter at a secondary whose fsyncs take three seconds. */
+export const slowDisk = defineScenario({
+  cluster: { nodes: 3, disablesBudgets: true },
+  figures: {
+    healthyMs: { name: 'an addition before the fault', unit: 'ms' },
+    medianMs: { name: 'an addition from 30 s on', unit: 'ms', ratioToFixedBase: { max: 0.05 } },
+    longestMs: { name: 'the longest of them', unit: 'ms', value: { max: 2_000 } },
+    errors: { name: 'errors', unit: '', value: { max: 0 }, isCount: true },
+  },
+  run: (run) => run.alternate(1, (cluster) => measure(run, cluster)),
+})

@@ -1,0 +1,121 @@
+import type { MemberId } from '../../../util/ids.ts'
+import { alignedDelayMs } from '../../../util/timing.ts'
+import type { Dependencies } from '../dependencies.ts'
+import type { DiskWaits } from './disk-waits.ts'
+import { DelaySamples, lowerMedian } from './samples.ts'
+import { isFarFaster, SlownessVerdict, type SlowCause } from './verdict.ts'
+
+/** The pauses between checks. They vary, because a fixed one can always miss a periodic CPU throttle. */
+const checkIntervalsMs = [600, 1_200, 800, 1_400, 1_000]
+/** A check that is this late follows a suspension of the process, in which nothing was measured. */
+const suspendedMsMin = 5_000
+/** An event loop that lags although it gets this share of a core is busy, not starved. */
+const busyShareMin = 0.25
+/** From this load on, a late response of the primary says nothing about the link to it. */
+const busyPrimaryPercent = 70
+/**
+ * A silent member stays a peer for this long, because a bad link loses heartbeats too. It is shorter than a
+ * verdict takes, so that the loss of its peers makes no node slow.
+ */
+const peerSilenceMsMax = 6_000
+
+type SlownessMonitorOptions = Dependencies<
+  'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'roundTrips'
+> & { readonly cpuTimeMs: () => number; readonly diskWaits: DiskWaits }
+
+/** Compares this node's delays with its peers', and takes it out of service while it is far slower. */
+export class SlownessMonitor {
+  readonly #options: SlownessMonitorOptions
+  readonly #verdict = new SlownessVerdict()
+  readonly #lags = new DelaySamples()
+  /** The monotonic time and the CPU time of the last checks, oldest first. */
+  #usage: { readonly atMs: number; readonly cpuMs: number }[] = []
+  #delayMs = 0
+  #cause: SlowCause | null = null
+  #isDispensable = false
+
+  constructor(options: SlownessMonitorOptions) {
+    this.#options = options
+    const { draining, failureDetector, readiness } = options
+    failureDetector.report(() => ({ delayMs: this.#delayMs, ...(this.#cause && { slow: this.#cause }) }))
+    draining.addReason(() => (this.#cause === null ? null : 'slow'))
+    readiness.add(() => (this.#isDispensable ? `is far slower than its peers (${this.#cause})` : null))
+  }
+
+  start(): void {
+    this.#schedule(0)
+  }
+
+  #schedule(round: number): void {
+    const { clock } = this.#options
+    const delayMs = alignedDelayMs(clock, checkIntervalsMs[round % checkIntervalsMs.length]!)
+    const dueMs = clock.monotonicMs() + delayMs
+    clock.timer(delayMs, () => {
+      const lagMs = clock.monotonicMs() - dueMs
+      if (lagMs < suspendedMsMin) this.#check(lagMs)
+      this.#schedule(round + 1)
+    })
+  }
+
+  #check(lagMs: number): void {
+    const { clock, diskWaits, draining, logger, members, metrics } = this.#options
+    const peers = this.#listPeers()
+    this.#lags.add(lagMs)
+    const delays = {
+      disk: peers.length === 0 ? 0 : Math.round(diskWaits.sample()),
+      cpu: Math.round(this.#lags.medianMs),
+      network: Math.round(this.#sampleNetwork(peers)),
+    }
+    this.#delayMs = Math.max(...Object.values(delays))
+    const peerDelaysMs = peers.map((id) => this.#readDelayMs(id))
+    const before = this.#cause
+    this.#cause = this.#verdict.update({ delays, isBusy: this.#isBusy(), peerDelaysMs }, clock.monotonicMs())
+    if (before === null && this.#cause !== null) {
+      metrics.add('slow_periods_total')
+      logger.warn({ cause: this.#cause, delaysMs: delays, peerDelaysMs }, 'this node is slow')
+    }
+    // Load balancers must keep at least half of the members.
+    this.#isDispensable =
+      this.#cause !== null &&
+      draining.ownReason() === 'slow' &&
+      2 * peers.filter((id) => !draining.isDraining(id)).length >= members.list().length
+  }
+
+  #listPeers(): MemberId[] {
+    const { failureDetector, members, selfId } = this.#options
+    if (!members.selfIsMember()) return []
+    const isPresent = (id: MemberId): boolean =>
+      failureDetector.absence(id) === 'silent'
+        ? (failureDetector.lastSeenMs(id) ?? Infinity) < peerSilenceMsMax
+        : failureDetector.alive(id)
+    return members
+      .list()
+      .map(({ id }) => id)
+      .filter((id) => id !== selfId && failureDetector.lastHeartbeat(id) !== null && isPresent(id))
+  }
+
+  #readDelayMs(peer: MemberId): number {
+    return this.#options.failureDetector.lastHeartbeat(peer)?.delayMs ?? 0
+  }
+
+  /**
+   * Returns the delay that most links of this node have. The link to the primary counts by itself, because
+   * every order crosses it, unless the primary may be the cause.
+   */
+  #sampleNetwork(peers: readonly MemberId[]): number {
+    const { failureDetector, primaryTracker, roundTrips, selfId } = this.#options
+    const delaysMs = roundTrips.sample(peers)
+    const primary = primaryTracker.primary()?.id ?? selfId
+    const toPrimaryMs = delaysMs.get(primary) ?? 0
+    const isPrimaryBusy = (failureDetector.lastHeartbeat(primary)?.loadPercent ?? 0) >= busyPrimaryPercent
+    const isLinkAtFault = !isPrimaryBusy && isFarFaster(this.#readDelayMs(primary), toPrimaryMs)
+    return Math.max(lowerMedian([...delaysMs.values()]), isLinkAtFault ? toPrimaryMs : 0)
+  }
+
+  #isBusy(): boolean {
+    const now = { atMs: this.#options.clock.monotonicMs(), cpuMs: this.#options.cpuTimeMs() }
+    const [first = now] = this.#usage
+    this.#usage = [...this.#usage, now].slice(-checkIntervalsMs.length)
+    return now.cpuMs - first.cpuMs >= busyShareMin * (now.atMs - first.atMs)
+  }
+}

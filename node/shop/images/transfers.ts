@@ -1,0 +1,98 @@
+import { isSoukError } from '../../util/errors.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { imageSizeBytesMax, type ImageName } from '../../util/image.ts'
+import { LruMap } from '../../util/lru.ts'
+import { isValidImageFile } from './file.ts'
+import type { ImageContext } from './inventory.ts'
+import { chunkSizeBytesMax, imageGetRpc, imageStoreRpc } from './messages.ts'
+
+const requestOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
+const chunkSizeBytesMin = 16 * 1024
+/**
+ * Chunks double while they arrive within this time, and halve otherwise. It is short, because orders wait
+ * behind a chunk on the same connection.
+ */
+const quickChunkMs = 500
+/** The most interrupted downloads that are kept in memory. */
+const partialFilesMax = 16
+const peersMax = 1_000
+
+/** Copies image files between members in chunks. A download continues where it stopped, at any member. */
+export class ImageTransfers {
+  readonly #context: ImageContext
+  readonly #partialFiles = new LruMap<ImageName, Buffer[]>(partialFilesMax)
+  readonly #chunkSizes = new LruMap<MemberId, number>(peersMax)
+  /** The running calls of `push`, each with the offset of the last chunk that its member has requested. */
+  readonly #pushes = new Set<{ readonly member: MemberId; readonly name: ImageName; offset: number }>()
+
+  /** `readVerified` returns the whole local file if it is intact. */
+  constructor(context: ImageContext, readVerified: (name: ImageName) => Promise<Uint8Array | null>) {
+    this.#context = context
+    context.rpc.handle(imageGetRpc, async (from, { name, offset, sizeBytesMax }) => {
+      for (const push of this.#pushes) if (push.member === from && push.name === name) push.offset = offset
+      const bytes =
+        offset === 0
+          ? (await readVerified(name))?.subarray(0, sizeBytesMax)
+          : await context.imageStorage.read(name, offset, sizeBytesMax)
+      return { bytes: bytes?.toBase64() ?? null }
+    })
+  }
+
+  /**
+   * Makes a member download and store an image, and waits for as long as the download advances.
+   * @throws like `Transport.request`
+   */
+  async push(member: MemberId, name: ImageName): Promise<void> {
+    const push = { member, name, offset: 0 }
+    this.#pushes.add(push)
+    try {
+      for (let reached = 0; ; reached = push.offset) {
+        try {
+          return void (await this.#context.rpc.request(member, imageStoreRpc, { name }, requestOptions))
+        } catch (error) {
+          if (!isSoukError(error) || error.code !== 'outcome-unknown' || push.offset <= reached) throw error
+        }
+      }
+    } finally {
+      this.#pushes.delete(push)
+    }
+  }
+
+  /**
+   * Downloads and verifies an image. Returns `absent` if the member has no intact copy, and `failed` if a
+   * later attempt may succeed. Calls for the same image must not overlap.
+   */
+  async download(member: MemberId, name: ImageName): Promise<Uint8Array | 'absent' | 'failed'> {
+    const { clock, logger, rpc } = this.#context
+    const chunks = this.#partialFiles.get(name) ?? []
+    const isResumed = chunks.length > 0
+    let offset = chunks.reduce((sum, { length }) => sum + length, 0)
+    while (offset <= imageSizeBytesMax) {
+      const sizeBytesMax = this.#chunkSizes.get(member) ?? chunkSizeBytesMin
+      const sentAtMs = clock.monotonicMs()
+      const response = await rpc.tryRequest(
+        member,
+        imageGetRpc,
+        { name, offset, sizeBytesMax },
+        requestOptions,
+      )
+      const isQuick = response !== null && clock.monotonicMs() - sentAtMs < quickChunkMs
+      if (!isQuick) this.#chunkSizes.set(member, Math.max(chunkSizeBytesMin, sizeBytesMax / 2))
+      if (response === null) return 'failed'
+      if (response.bytes === null) return 'absent'
+      const chunk = Buffer.from(response.bytes, 'base64')
+      chunks.push(chunk)
+      offset += chunk.length
+      if (chunk.length < sizeBytesMax) break
+      this.#partialFiles.set(name, chunks)
+      if (isQuick) this.#chunkSizes.set(member, Math.min(chunkSizeBytesMax, 2 * sizeBytesMax))
+    }
+    this.#partialFiles.delete(name)
+    const file = Buffer.concat(chunks)
+    if (isValidImageFile(name, file)) return file
+    // The wrong bytes may have come from another member.
+    if (isResumed) return await this.download(member, name)
+    logger.warn({ member, image: name }, 'a member sent a corrupt image')
+    return 'absent'
+  }
+}

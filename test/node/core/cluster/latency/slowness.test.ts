@@ -1,0 +1,123 @@
+/** A slow host steps back and returns, and never makes things worse (P29). */
+
+import { expect, test } from 'vitest'
+import type { Handle } from '../../../../../node/util/ids.ts'
+import {
+  changeCatalog,
+  stockedCluster,
+  type SimulatedCluster,
+} from '../../../../fixtures/simulated-cluster.ts'
+import { seed } from '../../../../harness/settings.ts'
+import { checkSlowHost } from '../../../../sim/checkers/slow-host.ts'
+import { degradeLinks, slowHostKinds, slowHosts } from '../../../../sim/faults/slow-hosts.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
+
+/** Starts a cluster whose primary is n1. */
+async function start(nodes = 3) {
+  const cluster = await stockedCluster(nodes, { seed })
+  const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
+  await cluster.makePrimary(n1)
+  await cluster.runFor(3_000)
+  return { cluster, n1, n2, n3 }
+}
+
+const listSlow = ({ up }: SimulatedCluster): string[] =>
+  up.filter(({ parts }) => parts.draining.ownReason() === 'slow').map(({ name }) => name)
+const listUnready = ({ up }: SimulatedCluster): string[] =>
+  up.filter(({ api }) => !api.cluster.ready().ready).map(({ name }) => name)
+
+test.for(slowHostKinds.flatMap((kind) => ['n1', 'n2'].map((name) => [kind, name] as const)))(
+  'shoppers do not wait with %s at %s',
+  async ([kind, name]) => {
+    const { cluster, n1 } = await start()
+    await checkSlowHost(
+      cluster,
+      cluster.host(name),
+      kind,
+      n1.api.catalog.product('lamp' as Handle)!.variants[0]!.id,
+    )
+    expect(cluster.violations).toEqual([])
+  },
+)
+
+test('a primary that always waits for its disk transfers its role in one election', async () => {
+  const { cluster, n1, n2 } = await start()
+  const { term } = n1.api.cluster.view()
+  n1.diskThrottleMs = 3_000
+  for (let count = 0; count < 50; count += 1) {
+    changeCatalog(n2).catch(() => undefined)
+    await cluster.runFor(500)
+  }
+  expect(n2.api.cluster.view()).toMatchObject({ term: term + 1, primary: { node: 'n2' } })
+  expect(n2.api.cluster.health().sentence).toContain('n1 has given up its shoppers, because its disk')
+})
+
+test.for([
+  { nodes: 1, throttled: 1, slow: [], unready: [] },
+  { nodes: 2, throttled: 1, slow: ['n1'], unready: ['n1'] },
+  { nodes: 3, throttled: 2, slow: ['n1', 'n2'], unready: [] },
+  { nodes: 3, throttled: 3, slow: [], unready: [] },
+])('$throttled slow disks of $nodes cost no election', async ({ nodes, throttled, slow, unready }) => {
+  const { cluster, n1 } = await start(nodes)
+  const { term } = n1.api.cluster.view()
+  for (const host of cluster.hosts.slice(0, throttled)) host.diskThrottleMs = 1_500
+  await cluster.runFor(30_000)
+  await cluster.run(changeCatalog(n1))
+  await cluster.add(cluster.guest(), n1)
+  expect({ slow: listSlow(cluster), unready: listUnready(cluster) }).toEqual({ slow, unready })
+  expect(n1.api.cluster.view().term).toBe(term)
+})
+
+test('a slow node serves while the others are drained, and its return ends no drain', async () => {
+  const { cluster, n1, n2, n3 } = await start()
+  n3.diskThrottleMs = 500
+  await cluster.poll('n3 is out', () => listUnready(cluster).includes('n3'))
+  for (const host of [n1, n2, n3]) await cluster.setDraining(host, true)
+  await cluster.poll('all are ready', () => listUnready(cluster).length === 0)
+  await cluster.add(cluster.guest(), n3)
+  n3.diskThrottleMs = 0
+  await cluster.poll('n3 is fast', () => listSlow(cluster).length === 0)
+  expect(n3.parts.homes.isDraining()).toBe(true)
+})
+
+test.for(['throttled disk', 'black hole'] as const)(
+  'a node that restarts with a %s is named',
+  async (kind) => {
+    const { cluster, n1, n3 } = await start()
+    n3.kill()
+    slowHosts[kind].begin(cluster, n3)
+    n3.start()
+    await cluster.runFor(30_000)
+    expect(listUnready(cluster)).toEqual(['n3'])
+    expect(n1.api.cluster.health().sentence).toContain(slowHosts[kind].cause)
+  },
+)
+
+test('of the two ends of a lossy link, the primary stays', async () => {
+  const { cluster, n1, n3 } = await start()
+  degradeLinks(cluster, n3, [n1], { loss: 0.6 }, true)
+  await cluster.runFor(40_000)
+  expect(listSlow(cluster)).toEqual(['n3'])
+})
+
+test('one link that drops full-size packets is relayed', async () => {
+  const { cluster, n1, n3 } = await start()
+  degradeLinks(cluster, n3, [n1], { frameSizeBytesMax: 1_400 })
+  await cluster.runFor(20_000)
+  for (let count = 0; count < 15; count += 1) {
+    expect(await cluster.finish(changeCatalog(n3), 100)).not.toBeNull()
+    await cluster.runFor(1_000)
+  }
+  expect(listUnready(cluster)).toEqual([])
+  expect(n1.api.cluster.health().sentence).toBe('The link between n1 and n3 is cut.')
+})
+
+test('a far node is not slow, and neither is one that has lost its peers', async () => {
+  const { cluster, n1, n2, n3 } = await start()
+  n3.kill()
+  cluster.network.distanceMs = (from, to) => (from === n3.id || to === n3.id ? 160 : 0)
+  n3.start()
+  expect(await cluster.until(() => listSlow(cluster).length > 0, 30_000)).toBe(false)
+  for (const host of [n1, n2]) host.kill({ dark: true })
+  expect(await cluster.until(() => listSlow(cluster).length > 0, 30_000)).toBe(false)
+})

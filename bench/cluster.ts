@@ -98,7 +98,7 @@ export class Cluster {
    */
   static async prepare(root: string, options: ClusterOptions, build: Variables = {}): Promise<Cluster> {
     const env = { ...build, ...options.env }
-    const NODE_OPTIONS = `${preload} ${env['NODE_OPTIONS'] ?? ''}`.trim()
+    const NODE_OPTIONS = [preload, build['NODE_OPTIONS'], options.env?.['NODE_OPTIONS']].join(' ').trim()
     const SOUK_DISABLE_BUDGETS = String(options.disablesBudgets ?? false)
     const prepared = await prepareCluster({ env: { ...env, NODE_OPTIONS, SOUK_DISABLE_BUDGETS } })
     prepared.cluster.release = root

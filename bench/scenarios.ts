@@ -7,6 +7,7 @@ import { flashSale } from './scenarios/flash-sale.ts'
 import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { realOrders } from './scenarios/real-orders.ts'
+import { farPrimary, regions } from './scenarios/regions.ts'
 import { rest } from './scenarios/rest.ts'
 import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
@@ -31,6 +32,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     rest,
     failover,
     'slow-disk': slowDisk,
+    regions,
+    'far-primary': farPrimary,
     catalog,
     'flash-sale': flashSale,
     backup,

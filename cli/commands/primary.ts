@@ -4,7 +4,9 @@ import { defineCommand } from '../command.ts'
 /** `souk primary`: transfers the primary role. */
 export const command = defineCommand({
   summary: 'transfer the primary role to NODE, or to the best voter',
-  details: 'The primary commits orders and catalog changes. No request fails during the transfer.',
+  details:
+    'The primary commits orders and catalog changes. No request fails during the transfer.\n' +
+    'With several zones, the role then stays at NODE. Without NODE, Souk chooses again by distance.',
   examples: ['souk primary n2', 'souk primary'],
   operands: ['[NODE]'],
   flags: clusterFlags,

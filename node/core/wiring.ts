@@ -14,6 +14,7 @@ import type { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Discovery } from './cluster/joining/discovery.ts'
 import { DiskWaits } from './cluster/latency/disk-waits.ts'
+import { PrimaryPlacement } from './cluster/latency/primary-placement.ts'
 import { RoundTrips } from './cluster/latency/round-trips.ts'
 import { SlownessMonitor } from './cluster/latency/slowness.ts'
 import { LinkMonitor } from './cluster/links.ts'
@@ -164,16 +165,28 @@ export function wireCore(options: Options) {
   const fsyncs = [raftDriver.keepAlive.waits, homes.commit.waits]
   const diskWaits = new DiskWaits(cluster, cluster.stores.local, fsyncs)
   const slowness = new SlownessMonitor({ ...cluster, diskWaits })
+  const primaryPlacement = new PrimaryPlacement(cluster)
   const fence = new TimelineFence(cluster)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
   const reports = new ReportRunner(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, fence, siblings, upgrades, reports },
+    core: {
+      ...cluster,
+      scrubber,
+      homes,
+      control,
+      links,
+      fence,
+      siblings,
+      upgrades,
+      reports,
+      primaryPlacement,
+    },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
-      [slowness],
+      [slowness, primaryPlacement],
     ].flat(),
   }
 }

@@ -95,6 +95,7 @@ function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex)
     joinedIndex: existing?.joinedIndex ?? index,
   }
   if (existing?.weight !== undefined) member.weight = existing.weight
+  if (inherited?.preferred === true) member.preferred = true
   if (existing !== undefined && replaced === undefined && isSameMember(existing, member))
     return succeeded({ member: existing })
   return saveMember(tables, member, index)
@@ -196,6 +197,24 @@ export const weighMember = command('member.weigh', {
   },
 })
 
+/** Records the operator's choice of the primary, or withdraws it with null. */
+export const preferMember = command('member.prefer', {
+  level: 1,
+  body: z.object({ id: memberIdSchema.nullable() }),
+  apply(tables: ClusterRows, { id }, { index }) {
+    for (const { preferred, ...member } of tables.members.all()) {
+      if (member.id === id) tables.members.put({ ...member, preferred: true })
+      else if (preferred) tables.members.put(member)
+    }
+    tables.members.setVersion(index)
+    return succeeded({}, membersChanged())
+  },
+  audit: ({ members }) =>
+    watch('cluster', 'primary', () => ({
+      node: members.all().find(({ preferred }) => preferred)?.node ?? null,
+    })),
+})
+
 /** Records that users' data has reached the server sets of member list `version`, and forgets older lists. */
 export const completeHandOff = command('member.complete-hand-off', {
   level: 1,
@@ -264,6 +283,7 @@ export const clusterCommands = [
   updateMember,
   retireMember,
   weighMember,
+  preferMember,
   completeHandOff,
   removeMember,
   finalizeUpgrade,

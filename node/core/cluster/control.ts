@@ -4,7 +4,7 @@ import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CommandDefinition } from '../log/commands.ts'
-import { removeMember, retireMember, updateMember } from './commands.ts'
+import { preferMember, removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
 import { confirmClocksRpc, joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import type { Primary } from './primary-tracker.ts'
@@ -79,7 +79,10 @@ export class ClusterControlService {
     )
   }
 
-  /** Transfers the primary role to the voter `to`, or to any other voter if null. Returns the new primary. */
+  /**
+   * Transfers the primary role to the voter `to`, or to any other voter if null. Returns the new primary.
+   * With several zones, the cluster remembers `to` as the operator's choice.
+   */
   async handOver(to: NodeName | null): Promise<{ node: NodeName; term: number }> {
     const { members, clock, primaryTracker } = this.#options
     const target = to === null ? null : this.#memberId(to)
@@ -92,6 +95,9 @@ export class ClusterControlService {
     await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
     const node = members.get(response.primary)?.node
     if (node === undefined) throw new SoukError('internal', 'the new primary is not in the member list')
+    const chosen = new Set(members.list().map(({ zone }) => zone)).size > 1 ? target : null
+    if (chosen !== (members.list().find(({ preferred }) => preferred)?.id ?? null))
+      await this.#propose(preferMember, { id: chosen }, { waitLocal: true })
     return { node, term: response.term }
   }
 

@@ -38,6 +38,8 @@ export const memberRecordSchema = z.object({
    * Set by an operator when the member's disk is lost. The next node that joins under this name replaces it.
    */
   replaceable: z.literal(true).optional(),
+  /** Set on the member that an operator has chosen as primary, in a cluster with several zones. */
+  preferred: z.literal(true).optional(),
 })
 /** A member as stored in the replicated member list. */
 export type MemberRecord = z.infer<typeof memberRecordSchema>
@@ -47,6 +49,7 @@ export const memberJoinSchema = memberRecordSchema.omit({
   draining: true,
   weight: true,
   replaceable: true,
+  preferred: true,
 })
 /** The fields that a node declares about itself when it joins. */
 export type MemberJoin = z.infer<typeof memberJoinSchema>

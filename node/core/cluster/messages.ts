@@ -175,6 +175,11 @@ export const heartbeatSchema = z.object({
   loadPercent: z.number().min(0),
   /** The longest of the sender's typical waits for its disk, its CPU and its network. */
   delayMs: index.optional(),
+  /** The sender's round trips to the voters' zones outside its region. Absent if there are none. */
+  distances: z
+    .array(z.object({ zone: zoneSchema.optional(), ms: index }))
+    .max(20)
+    .optional(),
   /** Set while the sender is far slower than its peers. */
   slow: z.enum(slowCauses).optional(),
   /** The fingerprints of the requests during which a process of the sender has lately ended. */

@@ -24,6 +24,7 @@ export type HomeContext = Dependencies<
   | 'log'
   | 'members'
   | 'readiness'
+  | 'roundTrips'
   | 'rpc'
   | 'transport'
 > & {

@@ -96,6 +96,7 @@ export class HomeService {
     if (handler.isVisit?.(request) ?? true) {
       homes.assignments.touch(user)
       homes.loads.touch(user)
+      homes.loads.recordEntry(user, from)
     }
     return await handler.handle(request, from)
   }

@@ -1,4 +1,5 @@
 import type { MemberId, UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
 import { effectiveCapacity } from '../cluster/capacity/overload.ts'
 import type { Heartbeat } from '../cluster/failure-detector.ts'
 import type { HomeContext } from './context.ts'
@@ -13,6 +14,8 @@ export const activeForMs = 10_000
  * The maximum number of active users that are tracked, which is more than a node can serve in `activeForMs`.
  */
 const activeUsersMax = 50_000
+/** After this many requests in a row through one other region, a user counts as being there. */
+const farRequestsMin = 5
 
 /** Tracks this node's active users, and estimates each member's load. */
 export class LoadTracker {
@@ -24,6 +27,8 @@ export class LoadTracker {
    * member.
    */
   readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
+  /** The users whose last requests have all entered in one zone of another region. */
+  readonly #farEntries = new LruMap<UserId, { zone: string | undefined; count: number }>(activeUsersMax)
 
   constructor(context: HomeContext) {
     this.#context = context
@@ -43,8 +48,30 @@ export class LoadTracker {
     if (this.#active.size < activeUsersMax) this.#active.set(user, this.#context.clock.monotonicMs())
   }
 
+  /** Records at which member a request of the user has entered. */
+  recordEntry(user: UserId, entry: MemberId): void {
+    if (this.distanceMs(entry) === 0) return this.#farEntries.delete(user)
+    const zone = this.#context.members.get(entry)?.zone
+    const before = this.#farEntries.peek(user)
+    this.#farEntries.set(user, {
+      zone,
+      count: before !== undefined && before.zone === zone ? before.count + 1 : 1,
+    })
+  }
+
+  /** Returns the zone of another region in which the user keeps entering, or null. */
+  findFarEntry(user: UserId): { readonly zone: string | undefined } | null {
+    const entry = this.#farEntries.peek(user)
+    return entry !== undefined && entry.count >= farRequestsMin ? entry : null
+  }
+
+  distanceMs(member: MemberId): number {
+    return this.#context.roundTrips.distanceMs(member)
+  }
+
   /** Stops counting a user who has moved to another member. */
   forget(user: UserId): void {
+    this.#farEntries.delete(user)
     this.#active.delete(user)
   }
 

@@ -6,7 +6,7 @@
 import type { MemberId, UserId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
-import { serverSet, shouldPassOn, unitHash } from './placement.ts'
+import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'
 
 /**
  * The maximum number of server sets computed for one new user. At equal capacities, most of them contain the
@@ -16,7 +16,7 @@ const drawsMax = 16
 
 /**
  * Returns the home server for a new user, or null if no member accepts users. It is this node, unless a
- * random member of its zone, or then one of any zone, is clearly less loaded (Mitzenmacher, 2001, "The power
+ * random member of its zone is clearly less loaded, or it is overloaded (Mitzenmacher, 2001, "The power
  * of two choices in randomized load balancing"). An idle member so gets at most twice its share, whereas the
  * least loaded one would get all new users.
  */
@@ -28,39 +28,59 @@ export function chooseNewHome(
   const all = members
     .list()
     .filter(({ id, capacity }) => capacity > 0 && !excluded.has(id) && draining.acceptsUsers(id))
-    .map(({ id }) => ({ id, load: loads.get(id), isNear: loads.isNear(id) }))
+    .map(({ id }) => ({ id, load: loads.get(id) }))
   const pickByCapacity = (candidates: typeof all): (typeof all)[number] | undefined => {
     let rest = random.next() * candidates.reduce((sum, { load }) => sum + load.capacity, 0)
     return candidates.find(({ load }) => (rest -= load.capacity) < 0) ?? candidates.at(-1)
   }
-  const near = all.filter(({ isNear }) => isNear)
-  const nearest = near.length > 0 ? near : all
+  const nearestIds = new Set(
+    listNearest(
+      all.map(({ id }) => id),
+      loads,
+    ),
+  )
+  const nearest = all.filter(({ id }) => nearestIds.has(id))
   let home = nearest.find(({ id }) => id === selfId) ?? pickByCapacity(nearest)
   if (home === undefined) return null
   const neighbor = pickByCapacity(nearest.filter((member) => member !== home)) ?? home
   if (shouldPassOn(home.load, neighbor.load, 'near')) home = neighbor
   const other = pickByCapacity(all) ?? home
-  return home.isNear && !other.isNear && shouldPassOn(home.load, other.load, 'far') ? other.id : home.id
+  return !nearestIds.has(other.id) && shouldPassOn(home.load, other.load, 'far') ? other.id : home.id
+}
+
+/** Returns the live members of the nearest other zone, or none if all zones are in one region. */
+function listPartners({ draining, members, roundTrips }: HomeContext, home: MemberId): MemberId[] {
+  if (roundTrips.listDistances().length === 0 || roundTrips.distanceMs(home) > 0) return []
+  const others = members
+    .list()
+    .filter(
+      ({ id, zone, capacity }) =>
+        zone !== members.get(home)?.zone && capacity > 0 && draining.acceptsUsers(id),
+    )
+    .map(({ id }) => id)
+  const leastMs = Math.min(...others.map((id) => roundTrips.distanceMs(id)))
+  return others.filter((id) => roundTrips.distanceMs(id) === leastMs)
 }
 
 /**
- * Draws random ids until the server set of one contains `home`. Returns the last one if none does, which
- * takes a member of very low capacity. The choice costs an id only about log2(members) bits of its
- * randomness.
+ * Draws random ids until the server set of one contains `home`, and a member of the nearest other zone, for
+ * which each write waits. Settles for less after `drawsMax`, which takes members of very low capacity. The
+ * choice costs an id only about log2(members) bits of its randomness.
  */
-export function drawUser(
-  { members, nodeConfig }: HomeContext,
-  home: MemberId,
-  createId: () => UserId,
-): UserId {
+export function drawUser(context: HomeContext, home: MemberId, createId: () => UserId): UserId {
+  const { members, nodeConfig } = context
   const placed = members.placements()[0]?.members ?? []
+  const partners = listPartners(context, home)
   // A server set costs one hash per member, so compute it only for an id with a high score for `home`.
   const scoreMin = Math.max(0, 1 - nodeConfig.serverSetSize / placed.length)
-  let user = createId()
+  let found: UserId | null = null
   for (let draw = 1; draw < drawsMax; draw += 1) {
+    let user = createId()
     for (let left = placed.length; left > 0 && unitHash(user, home) < scoreMin; left -= 1) user = createId()
-    if (serverSet(user, placed, nodeConfig.serverSetSize).includes(home)) break
-    user = createId()
+    const set = serverSet(user, placed, nodeConfig.serverSetSize)
+    if (!set.includes(home)) continue
+    found = user
+    if (partners.length === 0 || partners.some((id) => set.includes(id))) break
   }
-  return user
+  return found ?? createId()
 }

@@ -81,8 +81,12 @@ export function serverSet(
 /** A member's load according to its last heartbeat. `users` counts only the active ones. */
 export type Load = { readonly users: number; readonly loadPercent: number; readonly capacity: number }
 
-/** The members' loads, and which members are in this node's zone. */
-export type Loads = { get(member: MemberId): Load; isNear(member: MemberId): boolean }
+/** The members' loads, which members are in this node's zone, and how far the others are. */
+export type Loads = {
+  get(member: MemberId): Load
+  isNear(member: MemberId): boolean
+  distanceMs(member: MemberId): number
+}
 
 /** CPU loads are compared in buckets of this many percentage points, because they fluctuate. */
 const loadStepPercent = 25
@@ -135,14 +139,15 @@ const migrationEndUsers = 2
 const migrationLoadPercent = 50
 
 /**
- * By how much the preferred member must exceed another before that one gets a user: in CPU load, or else both
- * in the ratio and in the number of users. Another zone (`far`) takes more, because the user then pays a
- * round trip for each request.
+ * By how much the preferred member must exceed another of its zone before that one gets a user: in CPU load,
+ * or else both in the ratio and in the number of users.
  */
-const tolerances = {
-  near: { loadPercent: 25, ratio: 1.05, users: 4 },
-  far: { loadPercent: 50, ratio: 1.2, users: 50 },
-} as const
+const tolerance = { loadPercent: 25, ratio: 1.05, users: 4 }
+/**
+ * In another zone, a user pays a round trip for each request. So users go there only from a member that is
+ * overloaded, and only to one that has room.
+ */
+const zoneLoadPercent = { overloaded: 80, hasRoom: 50 }
 
 /**
  * Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference.
@@ -153,20 +158,34 @@ function exceeds(from: Load, to: Load, ratio: number, difference: number): boole
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 
+/** Returns whether a member may take users from another zone. */
+export function hasRoom({ loadPercent }: Load): boolean {
+  return loadPercent <= zoneLoadPercent.hasRoom
+}
+
 /**
  * Returns whether `preferred` is so much more loaded than `other` that `other` should become a user's home
  * server.
  */
-export function shouldPassOn(preferred: Load, other: Load, distance: keyof typeof tolerances): boolean {
-  const { loadPercent, ratio, users } = tolerances[distance]
+export function shouldPassOn(preferred: Load, other: Load, distance: 'near' | 'far'): boolean {
+  if (distance === 'far') return preferred.loadPercent >= zoneLoadPercent.overloaded && hasRoom(other)
+  const { loadPercent, ratio, users } = tolerance
   const gapPercent = preferred.loadPercent - other.loadPercent
   if (Math.abs(gapPercent) >= loadPercent) return gapPercent > 0
   return exceeds(preferred, other, ratio, users / Math.max(preferred.capacity, other.capacity))
 }
 
+/** Returns the candidates in this node's zone, or else those in the nearest region. */
+export function listNearest(candidates: readonly MemberId[], loads: Loads): MemberId[] {
+  const near = candidates.filter((member) => loads.isNear(member))
+  if (near.length > 0) return near
+  const leastMs = Math.min(...candidates.map((member) => loads.distanceMs(member)))
+  return candidates.filter((member) => loads.distanceMs(member) === leastMs)
+}
+
 /**
  * Returns the first of `preferred` that is a candidate in this node's zone, unless another candidate in the
- * zone, or then one outside it, is clearly less loaded. Returns null without candidates.
+ * zone is clearly less loaded, or it is overloaded. Returns null without candidates.
  */
 export function chooseHome(
   candidates: readonly MemberId[],
@@ -174,8 +193,7 @@ export function chooseHome(
   loads: Loads,
 ): MemberId | null {
   const getLoad = (member: MemberId): Load => loads.get(member)
-  const near = candidates.filter((member) => loads.isNear(member))
-  const nearest = near.length > 0 ? near : candidates
+  const nearest = listNearest(candidates, loads)
   const neighbor = leastLoaded(nearest, getLoad)
   if (neighbor === null) return null
   const first = preferred.find((member) => member !== null && nearest.includes(member)) ?? neighbor
@@ -189,7 +207,7 @@ export function chooseHome(
  * server.
  */
 export function shouldLeaveZone(from: Load, to: Load): boolean {
-  return exceeds(from, to, migrationRatio, (2 * tolerances.far.users) / Math.max(from.capacity, to.capacity))
+  return shouldPassOn(from, to, 'far') && shouldStartRebalancing(from, to)
 }
 
 /**

@@ -7,6 +7,7 @@ import { activeForMs } from './load.ts'
 import {
   chooseHome,
   fewestUsers,
+  hasRoom,
   isMuchBusier,
   shouldContinueRebalancing,
   shouldLeaveZone,
@@ -68,6 +69,7 @@ export class Rebalancer {
     const isDraining = this.#homes.isDraining()
     const misplaced = page.filter((user) => isDraining || !this.#homes.isInSet(user)).slice(0, movesMax)
     await Promise.all(misplaced.map((user) => this.#moveAway(user)))
+    if (!isDraining) await this.#followUsers(page)
     if (!isDraining && this.#isBalancing()) await this.#balance(active.slice(-usersPerTickMax).reverse())
   }
 
@@ -79,6 +81,20 @@ export class Rebalancer {
   async #moveAway(user: UserId): Promise<void> {
     const target = chooseHome(this.#candidates(user), [], this.#homes.loads)
     if (target !== null) await this.#move(user, target)
+  }
+
+  /** Moves users to the region in which they keep entering, for example after its node has returned. */
+  async #followUsers(users: readonly UserId[]): Promise<void> {
+    const { loads } = this.#homes
+    const moves = users.values().flatMap((user) => {
+      const entry = loads.findFarEntry(user)
+      if (entry === null) return []
+      const target = this.#candidates(user).find(
+        (id) => this.#context.members.get(id)?.zone === entry.zone && hasRoom(loads.get(id)),
+      )
+      return target === undefined ? [] : [this.#move(user, target)]
+    })
+    await Promise.all(moves.take(movesMax))
   }
 
   /** Advances the hysteresis by one pass, and returns whether users should move in it. */

@@ -104,7 +104,7 @@ function bestHome(input: SelectionInput, assigned: MemberId | null): MemberId | 
 }
 
 /** Returns the read quorum S − W + 1, which overlaps every write quorum of W = `acks` members. */
-function readQuorum(setSize: number, acks: number): number {
+export function readQuorum(setSize: number, acks: number): number {
   return Math.min(setSize, Math.max(1, setSize - acks + 1))
 }
 

@@ -51,7 +51,7 @@ export type QueryOptions = {
    * attempt can begin.
    */
   readonly isReport?: boolean
-  /** Whether the handler predicts a command. The query then goes to the primary, whose rules will decide. */
+  /** Whether to ask the primary first, for example to predict a command, which its rules will decide. */
   readonly prefersPrimary?: boolean
 }
 
@@ -65,6 +65,7 @@ export type LogClientOptions = Environment & {
     isSlow(member: MemberId): boolean
     lastSeenMs(member: MemberId): number | null
   }
+  roundTrips: { distanceMs(member: MemberId): number }
   members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks
   currentActor: () => Actor | undefined
@@ -214,6 +215,12 @@ export class VoterReads {
     return live[Math.floor(random.next() * live.length)] ?? null
   }
 
+  #listNearest(voters: readonly MemberId[]): MemberId[] {
+    const { roundTrips } = this.#options
+    const leastMs = Math.min(...voters.map((voter) => roundTrips.distanceMs(voter)))
+    return voters.filter((voter) => roundTrips.distanceMs(voter) === leastMs)
+  }
+
   #pickVoter(attempt: number): MemberId | null {
     const { selfId, failureDetector } = this.#options
     const voters = attempt === 0 ? this.#listVoters() : this.#options.primaryTracker.voters()
@@ -223,7 +230,7 @@ export class VoterReads {
     const primary = this.#options.primaryTracker.primary()?.id
     if (attempt % 2 === 1 && primary !== undefined && voters.includes(primary)) return primary
     const live = voters.filter((voter) => failureDetector.alive(voter))
-    const candidates = live.length > 0 ? live : voters
+    const candidates = live.length === 0 ? voters : attempt === 0 ? this.#listNearest(live) : live
     if (candidates.length === 0) return null
     const start = Math.floor(this.#options.random.next() * candidates.length)
     return candidates[(start + attempt) % candidates.length] ?? null

@@ -143,6 +143,7 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its
   // role without recording a transfer.
   if (transferredTerm >= term || (absence === null && trouble !== undefined)) {
+    if (report?.movedTerm === term) return `${node} handed over, because orders commit sooner there`
     const ineligible = isEligible ? null : 'it is no longer eligible to vote'
     const cause = trouble ?? (isDraining ? 'it is draining' : ineligible)
     // The entry that caused the transfer may be applied here only after the election.

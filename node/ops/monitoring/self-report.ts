@@ -35,6 +35,7 @@ export function provideSelfReport(core: Core): void {
   })
   raftDriver.transferred.on((term) => {
     observed.transferredTerm = term
+    if (core.primaryPlacement.movedTerm === term) observed.movedTerm = term
     failureDetector.announce()
   })
   core.fields.provide(reportHeartbeat, () => {

@@ -387,6 +387,15 @@ export class OrderService {
   }
 
   /**
+   * Like `get`, for the confirmation of an order that `user` has just placed. It asks no quorum if the
+   * nearest voter has the order, so it may miss a change in the order's first ten seconds.
+   */
+  async getNew(id: OrderId, user: UserId): Promise<OrderReadResult> {
+    const order = await this.#reads.findNew(id, user)
+    return order === null ? await this.get(id, user) : { order, stale: false }
+  }
+
+  /**
    * Returns a page of orders. If it filters only by user and perhaps status, the user's pending orders come
    * first.
    */

@@ -18,11 +18,20 @@ type Link = { readonly scope: LinkScope; readonly id: string }
 /** An order, as far as the visitor may see it. `link` is null for its shopper. */
 export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
 
-/** Returns the order in the path if it belongs to the visitor's session, or else null. */
-export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<OrderAccess | null> {
+/**
+ * Returns the order in the path if it belongs to the visitor's session, or else null. `isNew` says that the
+ * visitor comes straight from the checkout.
+ */
+export async function openOwnOrder(
+  { shop, context, shopper }: Visit,
+  isNew = false,
+): Promise<OrderAccess | null> {
   const id = pathOrder(context)
-  const found = shopper && (await requireOrder(shop, shopper.claims.user, id).catch(ignoreNotFound))
-  return found && { found, link: null }
+  if (shopper === null) return null
+  const { orders } = shop.node
+  const { user } = shopper.claims
+  const found = await (isNew ? orders.getNew(id, user) : orders.get(id, user)).catch(ignoreNotFound)
+  return found?.order.user === user ? { found, link: null } : null
 }
 
 /** Returns the order in the path if the visitor's link has a valid token for it, or else null. */

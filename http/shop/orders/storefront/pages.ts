@@ -332,7 +332,8 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
  */
 async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
-  const own = await openOwnOrder(visit)
+  const query = context.req.query()
+  const own = await openOwnOrder(visit, query['new'] === 'true' && !('paying' in query))
   if (own !== null) return await orderPage(visit, own)
   const link = readLink(visit)
   const otherUrl =

@@ -10,15 +10,21 @@ const probeTimeoutMs = 2_000
 const probedPeersMin = 4
 /** No two data centers are farther apart. The rest of a round trip is a delay, even if it is constant. */
 const distanceMsMax = 400
-/** The distance is the shortest round trip of one to two such periods, so that it follows a new route. */
-const distancePeriodMs = 1_800_000
+/**
+ * A link's distance is the shortest of this many round trips. Between zones, it follows a new route before
+ * that could make a node slow. Within a zone, a longer round trip is a fault.
+ */
+const roundTripsMax = { betweenZones: 8, withinZone: 1_800 }
+/** Distances are rounded down to multiples of this, so that the zones of one region are equally near. */
+const distanceStepMs = 10
 
 type ProbedLink = {
   readonly meter: WaitMeter
   readonly samples: DelaySamples
   hasFailed: boolean
-  /** The shortest round trips of the current period and of the one before. */
-  shortestMs: [number, number]
+  /** The latest round trips, oldest first, and the shortest of them. */
+  roundTripsMs: number[]
+  distanceMs: number
 }
 
 type RoundTripsOptions = Dependencies<'members' | 'primaryTracker' | 'rpc'>
@@ -27,35 +33,63 @@ type RoundTripsOptions = Dependencies<'members' | 'primaryTracker' | 'rpc'>
 export class RoundTrips {
   readonly #options: RoundTripsOptions
   #links = new Map<MemberId, ProbedLink>()
-  #periodEndMs: number
+  /** The distances to the other zones that have a probed member. */
+  readonly #zoneDistancesMs = new Map<string | undefined, number>()
 
   constructor(options: RoundTripsOptions) {
     this.#options = options
-    this.#periodEndMs = options.clock.monotonicMs() + distancePeriodMs
     options.rpc.handle(echoRpc, async (_from, { padding }) => ({ padding }))
   }
 
   /** Takes a sample of the links to some of `peers`, and returns their delays. Call it once a second. */
   sample(peers: readonly MemberId[]): Map<MemberId, number> {
-    const { clock, primaryTracker } = this.#options
+    const { primaryTracker } = this.#options
     const voters = peers.filter((id) => primaryTracker.voters().includes(id))
     const probed = [...new Set([...voters, ...peers])].slice(0, Math.max(probedPeersMin, voters.length))
     this.#links = new Map(probed.map((id) => [id, this.#links.get(id) ?? this.#createLink()]))
-    const isNewPeriod = clock.monotonicMs() >= this.#periodEndMs
-    if (isNewPeriod) this.#periodEndMs = clock.monotonicMs() + distancePeriodMs
+    this.#updateZoneDistances()
     for (const [id, link] of this.#links) {
-      const { meter, samples, hasFailed, shortestMs } = link
-      samples.add((hasFailed ? probeTimeoutMs : meter.latestMs) - Math.min(distanceMsMax, ...shortestMs))
-      if (isNewPeriod) link.shortestMs = [Infinity, shortestMs[0]]
+      const { meter, samples, hasFailed, distanceMs } = link
+      samples.add((hasFailed ? probeTimeoutMs : meter.latestMs) - Math.min(distanceMsMax, distanceMs))
       const isDue = !samples.isCalm || meter.idleMs >= calmProbeIntervalMs
       if (isDue && !meter.isWaiting) void this.#probe(id, link)
     }
     return new Map(this.#links.entries().map(([id, { samples }]) => [id, samples.medianMs]))
   }
 
+  /**
+   * Returns the round trip to a member's zone, which is 0 within a region. A zone that is not probed counts
+   * as the farthest.
+   */
+  distanceMs(member: MemberId): number {
+    if (this.#zoneDistancesMs.size === 0 || this.#isInOwnZone(member)) return 0
+    const known = this.#zoneDistancesMs.get(this.#options.members.get(member)?.zone)
+    return known ?? Math.max(...this.#zoneDistancesMs.values())
+  }
+
+  /** Returns the round trips to the zones outside this node's region. */
+  listDistances(): { zone: string | undefined; ms: number }[] {
+    return [...this.#zoneDistancesMs].flatMap(([zone, ms]) => (ms > 0 ? { zone, ms } : []))
+  }
+
+  #isInOwnZone(member: MemberId): boolean {
+    const { members, selfId } = this.#options
+    return members.get(member)?.zone === members.get(selfId)?.zone
+  }
+
+  #updateZoneDistances(): void {
+    this.#zoneDistancesMs.clear()
+    for (const [id, { distanceMs }] of this.#links) {
+      if (distanceMs === Infinity || this.#isInOwnZone(id)) continue
+      const zone = this.#options.members.get(id)?.zone
+      const roundedMs = distanceStepMs * Math.floor(distanceMs / distanceStepMs)
+      this.#zoneDistancesMs.set(zone, Math.min(roundedMs, this.#zoneDistancesMs.get(zone) ?? Infinity))
+    }
+  }
+
   #createLink(): ProbedLink {
     const meter = new WaitMeter(this.#options.clock)
-    return { meter, samples: new DelaySamples(), hasFailed: false, shortestMs: [Infinity, Infinity] }
+    return { meter, samples: new DelaySamples(), hasFailed: false, roundTripsMs: [], distanceMs: Infinity }
   }
 
   async #probe(peer: MemberId, link: ProbedLink): Promise<void> {
@@ -64,6 +98,9 @@ export class RoundTrips {
     const response = await this.#options.rpc.tryRequest(peer, echoRpc, request, { timeoutMs: probeTimeoutMs })
     const tookMs = link.meter.end()
     link.hasFailed = response === null
-    if (response !== null) link.shortestMs[0] = Math.min(link.shortestMs[0], tookMs)
+    if (response === null) return
+    const kept = this.#isInOwnZone(peer) ? roundTripsMax.withinZone : roundTripsMax.betweenZones
+    link.roundTripsMs = [...link.roundTripsMs, tookMs].slice(-kept)
+    link.distanceMs = Math.min(...link.roundTripsMs)
   }
 }

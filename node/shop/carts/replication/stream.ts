@@ -108,14 +108,20 @@ export class CartStream {
 
   /**
    * Sorts members by preference for the acks that a response needs: other zones first and slow members last,
-   * then clockwise from this node in the ring of ids. Each node so has one partner for most carts, which
-   * makes batches larger and spreads the load evenly.
+   * then the nearest, then clockwise from this node in the ring of ids. Each node so has one partner for
+   * most carts, which makes batches larger and spreads the load evenly.
    */
   #rank(members: MemberId[]): MemberId[] {
-    const { failureDetector, selfId } = this.#context
+    const { failureDetector, roundTrips, selfId } = this.#context
     const group = (member: MemberId): number =>
-      (failureDetector.isSlow(member) ? 4 : this.#isInOtherZone(member) ? 0 : 2) + Number(member < selfId)
-    return members.sort((one, other) => group(one) - group(other) || (one < other ? -1 : 1))
+      failureDetector.isSlow(member) ? 2 : Number(!this.#isInOtherZone(member))
+    return members.sort(
+      (one, other) =>
+        group(one) - group(other) ||
+        roundTrips.distanceMs(one) - roundTrips.distanceMs(other) ||
+        Number(one < selfId) - Number(other < selfId) ||
+        (one < other ? -1 : 1),
+    )
   }
 
   /**

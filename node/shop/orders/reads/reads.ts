@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../../crdt/types.ts'
+import { readQuorum } from '../../../core/homes/selection.ts'
 import type { QueryOptions } from '../../../core/log/reads.ts'
 import { query } from '../../../core/module.ts'
-import { isSoukError, type SoukError } from '../../../util/errors.ts'
+import { ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
@@ -35,6 +36,10 @@ const staleTimeoutMs = 1_000
 const pendingTimeoutMs = 700
 /** After this time without a match, a search returns an empty page with a cursor. */
 const searchMs = 3_000
+/** For this long, any voter's copy of an order is good enough for its confirmation. */
+const newOrderMs = 10_000
+/** How long to wait for the nearest voter's copy, before a quorum is asked. */
+const newOrderTimeoutMs = 300
 
 const orderQuery = query('order', {
   level: 1,
@@ -99,6 +104,20 @@ export class OrderReads {
     if (found !== undefined) return { order: found, stale: committed.stale }
     if ('error' in committed) throw committed.error
     return null
+  }
+
+  /** Returns the nearest voter's copy of an order that `user` has just placed, or null. */
+  async findNew(id: OrderId, user: UserId): Promise<OrderRecord | null> {
+    const { clusterTime, log } = this.#context
+    const options = { isLinearizable: false, timeoutMs: newOrderTimeoutMs }
+    const read = (prefersPrimary: boolean) =>
+      log.query(orderQuery, { order: id }, { ...options, prefersPrimary })
+    // A secondary learns of the commit a moment after the primary.
+    const order = await read(false)
+      .then((found) => found ?? read(true))
+      .catch(ignoreExpected)
+    if (order?.user !== user) return null
+    return clusterTime.calendarMs() - Date.parse(order.createdAt) < newOrderMs ? order : null
   }
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
@@ -218,12 +237,27 @@ export class OrderReads {
     return { orders: pending, stale: reads.some(({ stale }) => stale) }
   }
 
-  /** Returns the user's pending orders, from this node and the reachable members of the server set. */
+  /**
+   * Returns the live members that may know a user's pending orders. Those that are slow or farther than a
+   * read quorum are left out, except for the home server.
+   */
+  #listHolders(user: UserId): MemberId[] {
+    const { failureDetector, homes, nodeConfig, roundTrips } = this.#context
+    const set = homes.serverSet(user)
+    const home = homes.knownHome(user)
+    const getWaitMs = (id: MemberId): number =>
+      failureDetector.isSlow(id) ? Infinity : roundTrips.distanceMs(id)
+    const live = set.filter((id) => failureDetector.alive(id))
+    const waitsMs = live.map(getWaitMs).sort((one, other) => one - other)
+    const quorumMs = waitsMs[readQuorum(set.length, nodeConfig.cartAcks) - 1] ?? Infinity
+    const holders = new Set(live.filter((id) => getWaitMs(id) <= quorumMs))
+    if (home !== null && failureDetector.alive(home)) holders.add(home)
+    return [...holders]
+  }
+
+  /** Returns the user's pending orders, from this node and the server set. */
   async #pending(user: UserId): Promise<OrderRecord[]> {
-    const { selfId, failureDetector } = this.#context
-    const home = this.#context.homes.assignment(user)?.home
-    const members = new Set([...(home === undefined ? [] : [home]), ...this.#context.homes.serverSet(user)])
-    const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
+    const targets = this.#listHolders(user).filter((member) => member !== this.#context.selfId)
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
     const all = [...this.#localPending(user), ...responses.flat()]
     const byId = new Map(all.map((order) => [order.id, order]))

@@ -25,7 +25,11 @@ function createInput(more: Partial<SelectionInput>): SelectionInput {
     responses: new Map(),
     excluded: new Set(),
     mayMove: false,
-    loads: { get: () => ({ users: 0, loadPercent: 0, capacity: 1 }), isNear: () => true },
+    loads: {
+      get: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
+      isNear: () => true,
+      distanceMs: () => 0,
+    },
     ...more,
   }
 }
@@ -85,7 +89,9 @@ describe('selectHome', () => {
       loadPercent: 0,
       capacity: 1,
     })
-    expect(selectHome(createInput({ responses, loads: { get, isNear: () => true } }))).toEqual({
+    expect(
+      selectHome(createInput({ responses, loads: { get, isNear: () => true, distanceMs: () => 0 } })),
+    ).toEqual({
       kind: 'assume',
       assignment: assignment(1, c),
     })

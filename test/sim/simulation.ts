@@ -346,7 +346,12 @@ class Simulation {
   async #checkSlowHost(): Promise<void> {
     const { cluster, scene, merchant } = this
     const random = cluster.random.fork('slow host')
-    if (!random.chance(slowHostShare) || !(await this.#awaitConvergence())) return
+    if (!random.chance(slowHostShare)) return
+    // A slow host keeps serving if an operator has drained the others.
+    for (const { api, id, name, parts } of cluster.inService)
+      if (parts.members.get(id)?.draining === true)
+        await cluster.finish(api.cluster.patchMember(name, { draining: false }), settleLimitMs)
+    if (!(await this.#awaitConvergence())) return
     const host = scene.pickTarget()
     if (host === null || !this.#canDoWithout(host)) return
     await checkSlowHost(cluster, host, random.pick(slowHostKinds), random.pick(merchant.variants))

@@ -126,6 +126,8 @@ export class SimNetwork {
   connectBucket: (node: string, clock: SimClock) => BucketSettings | null = () => null
   readonly imageHosts = new ImageHosts()
   readonly #outside: SeededRandom
+  /** The stream of the periodic latency probes, so that they don't change what a seed does to other frames. */
+  readonly probeRandom: SeededRandom
   /** Simulated DNS: maps an address with a host name to the addresses that it resolves to. */
   readonly names = new Map<string, readonly string[]>()
   /** A running hash of all deliveries. Equal values mean identical runs. */
@@ -148,6 +150,7 @@ export class SimNetwork {
     this.scheduler = scheduler
     this.random = random
     this.#outside = random.fork('outside')
+    this.probeRandom = random.fork('probes')
     this.nodeConfig = { ...healthyNetwork, ...nodeConfig }
   }
 
@@ -282,8 +285,8 @@ export class SimNetwork {
     return this.#dark.has(p2p)
   }
 
-  delayMs(): number {
-    return this.random.between(this.nodeConfig.delayMinMs, this.nodeConfig.delayMaxMs)
+  delayMs(random = this.random): number {
+    return random.between(this.nodeConfig.delayMinMs, this.nodeConfig.delayMaxMs)
   }
 
   node(id: MemberId): SimTransport | undefined {

@@ -1,4 +1,9 @@
-import { parseFrame, frameSizeBytesMax, type Frame } from '../../../node/core/network/frames.ts'
+import {
+  fullPacketPadding,
+  parseFrame,
+  frameSizeBytesMax,
+  type Frame,
+} from '../../../node/core/network/frames.ts'
 import type { Pipe, PipeResult } from '../../../node/core/network/link.ts'
 import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
 import type { Lane } from '../../../node/core/network/port.ts'
@@ -132,7 +137,8 @@ export class SimWire {
     const { kind } = frame.kind === 'relay' ? ((frame.payload as Frame | null) ?? frame) : frame
     const sheddable = kind === 'raft' || kind === 'request' || kind === 'response'
     if (sheddable && to.inFlightBytes > inFlightBytesMax) return 'full'
-    const { nodeConfig, random } = this.#network
+    const { nodeConfig } = this.#network
+    const random = this.#getRandom(text)
     if (kind === 'raft') {
       if (random.chance(nodeConfig.loss)) return 'queued'
       if (random.chance(nodeConfig.duplication)) this.#transmit(from, to, lane, kind, text)
@@ -141,6 +147,10 @@ export class SimWire {
     }
     this.#transmit(from, to, lane, kind, text)
     return 'queued'
+  }
+
+  #getRandom(text: string): SimNetwork['random'] {
+    return text.includes(fullPacketPadding) ? this.#network.probeRandom : this.#network.random
   }
 
   #transmit(from: Endpoint, to: Endpoint, lane: Lane, kind: Frame['kind'], text: string): void {
@@ -160,6 +170,7 @@ export class SimWire {
         link.receive(parseFrame(text))
       },
       kind === 'proof' || kind === 'hello',
+      this.#getRandom(text),
     )
   }
 
@@ -195,20 +206,27 @@ export class SimWire {
   /**
    * Runs `callback` in the receiving node after a delay, unless the direction is cut at departure or arrival.
    */
-  #arrive(from: Endpoint, to: Endpoint, overtakes: boolean, callback: () => void, retransmits = false): void {
+  #arrive(
+    from: Endpoint,
+    to: Endpoint,
+    overtakes: boolean,
+    callback: () => void,
+    retransmits: boolean,
+    random: SimNetwork['random'],
+  ): void {
     const network = this.#network
     const { id: fromId } = from.transport
     const { id: toId, clock } = to.transport
     const cut = (): void => {
       if (!retransmits) return
       network.scheduler.after(retransmitMs, () => {
-        if (!from.closed && !to.closed) this.#arrive(from, to, overtakes, callback, retransmits)
+        if (!from.closed && !to.closed) this.#arrive(from, to, overtakes, callback, retransmits, random)
       })
     }
     if (network.isBlocked(fromId, toId)) return cut()
     const { nowMs } = network.scheduler
     if (to.busyUntilMs === Infinity) return
-    const travelMs = network.delayMs() + network.distanceMs(fromId, toId)
+    const travelMs = network.delayMs(random) + network.distanceMs(fromId, toId)
     const atMs = Math.max(Math.max(nowMs, to.busyUntilMs) + travelMs, overtakes ? 0 : to.lastArrivalMs)
     if (!overtakes) to.lastArrivalMs = atMs
     network.scheduler.after(atMs - nowMs, () => {

@@ -89,6 +89,7 @@ test('of two concurrent removals that would leave one replica, only one succeeds
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const [via, ...others] = cluster.hosts as [Host, Host, Host]
+  cluster.mayLog = /this node was removed/
   const removals = others.map(({ name }) => via.api.cluster.removeMember(name))
   const results = await cluster.run(Promise.allSettled(removals))
   expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])

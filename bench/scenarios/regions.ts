@@ -104,7 +104,12 @@ export const farPrimary = defineScenario({
   cluster: { nodes: 1 },
   figures: {
     firstMs: { name: 'an order with its page, at first', unit: 'ms', showsRatio: true },
-    laterMs: { name: 'the same after ten minutes', unit: 'ms', ratioToFixedBase: { max: 0.15 } },
+    laterMs: {
+      name: 'the same after ten minutes',
+      unit: 'ms',
+      showsRatio: true,
+      ratioToFixedBase: { max: 0.15 },
+    },
     moves: { name: 'drains, and moves of the primary', unit: '', value: { max: 1 } },
   },
   // Both sides run at once, because they mostly wait.

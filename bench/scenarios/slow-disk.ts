@@ -2,25 +2,29 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { throttleFsyncs } from '../../test/chaos/harness/abilities.ts'
 import { runLoad, type Cluster } from '../cluster.ts'
 import { defineScenario, type Run } from '../scenario.ts'
-import { createAddition, createGuest, cycle } from '../shop.ts'
+import { createAddition, createGuest, type Guest } from '../shop.ts'
 import { median } from '../statistics.ts'
 
 const fsyncMs = 3_000
-const guestsCount = 4
-const pauseMs = 200
+const pauseMs = 1_000
 
 async function measure({ scale }: Run, cluster: Cluster) {
   const primary = await cluster.primary()
   const { url, pid } = cluster.nodes.find(({ node }) => node !== primary.node)!
-  const guests = await Promise.all(Array.from({ length: guestsCount }, () => createGuest(cluster, url)))
+  const regular = await createGuest(cluster, url)
   const add = async (durationMs: number) => {
     const waitsMs: number[] = []
     let errors = 0
-    await runLoad({ connections: guestsCount, durationMs }, async (number) => {
+    const time = async (guest: Guest): Promise<void> => {
       const sentMs = performance.now()
-      const request = createAddition(cycle(guests, number), number)
-      if ((await cluster.http.send(url, '/api/cart/items', request)).status !== 200) errors += 1
+      const { status } = await cluster.http.send(url, '/api/cart/items', createAddition(guest, 0))
+      if (status !== 200) errors += 1
       waitsMs.push(performance.now() - sentMs)
+    }
+    // The guests add in rounds. Otherwise one with a fast home server would make most of the additions.
+    await runLoad({ connections: 1, durationMs }, async () => {
+      const newcomers = [await createGuest(cluster, url), await createGuest(cluster, url)]
+      await Promise.all([regular, ...newcomers].map(time))
       await sleep(pauseMs)
     })
     return { medianMs: median(waitsMs), longestMs: Math.max(...waitsMs), errors }
@@ -40,7 +44,12 @@ export const slowDisk = defineScenario({
   cluster: { nodes: 3, disablesBudgets: true },
   figures: {
     healthyMs: { name: 'an addition before the fault', unit: 'ms' },
-    medianMs: { name: 'an addition from 30 s on', unit: 'ms', ratioToFixedBase: { max: 0.05 } },
+    medianMs: {
+      name: 'an addition from 30 s on',
+      unit: 'ms',
+      showsRatio: true,
+      ratioToFixedBase: { max: 0.05 },
+    },
     longestMs: { name: 'the longest of them', unit: 'ms', value: { max: 2_000 } },
     errors: { name: 'errors', unit: '', value: { max: 0 }, isCount: true },
   },

@@ -119,8 +119,8 @@ export class Timeline {
   }
 
   /**
-   * Whether a running node was unresponsive during the interval: paused, slow, cut off, or with a failing or full
-   * disk.
+   * Whether a running node was unresponsive during the interval: paused, slow, cut off, or with a failing
+   * or full disk.
    */
   wasDisturbed(fromMs: number, toMs: number): boolean {
     const silent: ReadonlySet<NodeCondition> = new Set(['paused', 'failing', 'full', 'slow', 'avoided'])

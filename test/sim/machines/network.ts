@@ -126,7 +126,7 @@ export class SimNetwork {
   connectBucket: (node: string, clock: SimClock) => BucketSettings | null = () => null
   readonly imageHosts = new ImageHosts()
   readonly #outside: SeededRandom
-  /** The stream of the periodic latency probes, so that they don't change what a seed does to other frames. */
+  /** The stream of the latency probes, so that they don't change what a seed does to other frames. */
   readonly probeRandom: SeededRandom
   /** Simulated DNS: maps an address with a host name to the addresses that it resolves to. */
   readonly names = new Map<string, readonly string[]>()

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { readQuorum } from '../../../core/homes/selection.ts'
+import { formatInstant } from '../../../core/log/outcome.ts'
 import type { QueryOptions } from '../../../core/log/reads.ts'
 import { query } from '../../../core/module.ts'
 import { ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
@@ -117,7 +118,7 @@ export class OrderReads {
       .then((found) => found ?? read(true))
       .catch(ignoreExpected)
     if (order?.user !== user) return null
-    return clusterTime.calendarMs() - Date.parse(order.createdAt) < newOrderMs ? order : null
+    return order.createdAt > formatInstant(clusterTime.calendarMs() - newOrderMs) ? order : null
   }
 
   async list(query: OrderPageQuery): Promise<OrderPage> {

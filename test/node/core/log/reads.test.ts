@@ -77,7 +77,8 @@ async function read(scenario: Scenario) {
       shop: { replaced: new Emitter() },
       // A non-voter asks the secondary first.
       random: { next: () => 0.9 },
-      failureDetector: { alive: () => true },
+      failureDetector: { alive: () => true, isSlow: () => false },
+      roundTrips: { distanceMs: () => 0 },
       primaryTracker: { voters: () => voters, primary: () => ({ id: 'primary', term: 1 }) },
     } as unknown as LogClientOptions
     const reads = new VoterReads(dependencies, {

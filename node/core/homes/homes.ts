@@ -239,10 +239,11 @@ export class Homes {
   async follow(user: UserId, assignment: HomeAssignment): Promise<void> {
     const { failureDetector, logger, selfId } = this.#context
     const adopted = this.adopt(user, assignment)
-    if (assignment.home === selfId || !failureDetector.isSlow(selfId)) return void (await adopted)
-    adopted.catch((error: unknown) =>
-      logger.warn({ reason: String(error) }, 'failed to store a home assignment'),
-    )
+    if (assignment.home === selfId || !failureDetector.isSlow(selfId)) await adopted
+    else
+      adopted.catch((error: unknown) =>
+        logger.warn({ reason: String(error) }, 'failed to store a home assignment'),
+      )
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */

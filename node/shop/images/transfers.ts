@@ -48,7 +48,8 @@ export class ImageTransfers {
     try {
       for (let reached = 0; ; reached = push.offset) {
         try {
-          return void (await this.#context.rpc.request(member, imageStoreRpc, { name }, requestOptions))
+          await this.#context.rpc.request(member, imageStoreRpc, { name }, requestOptions)
+          return
         } catch (error) {
           if (!isSoukError(error) || error.code !== 'outcome-unknown' || push.offset <= reached) throw error
         }

@@ -55,8 +55,13 @@ export async function checkSlowHost(
   }
   const others = cluster.inService.filter((other) => other !== host)
   // A host whose disk is slow still forwards quickly. Otherwise shoppers must enter elsewhere.
-  const entries = [...others, ...others, ...(kind === 'throttled disk' ? [host] : [])]
+  const entries = [...(kind === 'throttled disk' ? [host] : []), ...others, ...others]
   const users = await finish(entries.map(() => createShopper(host, variant)))
+  if (entries.includes(host)) {
+    // The host has yet to learn the home server of this guest.
+    users.push(...(await finish([others[0]!.api.users.createGuest().then(({ user }) => user.id)])))
+    entries.push(host)
+  }
   cluster.note(`NEMESIS gives ${host.name}: ${kind}`)
   const repair = slowHosts[kind].begin(cluster, host)
   await cluster.runFor(stepBackMs)

@@ -56,8 +56,8 @@ test('going back before an order restores the cart that was ordered', async () =
   const user = await addCart()
   await backUp()
   const before = listCarts(cluster.primary!.stores)
-  const toMs = wallStartMs + cluster.nowMs - 1_000
   await sell(cluster, email, user)
+  const toMs = cluster.primary!.stores.shop.lastChange().atMs - 1
   await backUp()
   const { stores, orders } = await restore(bucket, { toMs })
   expect({ orders, carts: listCarts(stores) }).toEqual({ orders: 0, carts: before })
@@ -121,5 +121,7 @@ test('a shop of 70 MB takes a full backup after many segments or a large import'
     const log = Array.from({ length }, () => segment)
     return isDifferentialEnough({ ...own, part, log }, full, { nowMs: full.atMs, erasedIndex: 0 })
   }
-  expect([isEnough(273, 2_000), isEnough(1_000, 500), isEnough(1, 5e6)]).toEqual([true, false, false])
+  expect(isEnough(273, 2_000)).toBe(true)
+  expect(isEnough(1_000, 500)).toBe(false)
+  expect(isEnough(1, 5e6)).toBe(false)
 })

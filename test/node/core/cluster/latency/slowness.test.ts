@@ -1,4 +1,4 @@
-/** A slow host steps back and returns, and never makes things worse (P29). */
+/** A slow host steps back and returns, and never makes things worse (P30). */
 
 import { expect, test } from 'vitest'
 import type { Handle } from '../../../../../node/util/ids.ts'

@@ -4,12 +4,13 @@ import type { Cluster } from '../cluster.ts'
 import type { Request } from '../http.ts'
 import { getZone, roundTripsMs, startLinks } from '../regions/links.ts'
 import { defineScenario, mapBoth, type Figure, type Run } from '../scenario.ts'
-import { createAddition, createGuest, createOrder, cycle, putLamp } from '../shop.ts'
+import { createAddition, createGuest, createOrder, cycle, putLamp, type Guest } from '../shop.ts'
 import { median, quantile } from '../statistics.ts'
 
 const sizes = [3, 6, 9]
 const steps = { addition: 1, order: 1, page: 0 }
-const purchasesCount = 24
+const guestsCount = 12
+const purchasesPerGuest = 5
 
 /** Runs `work` on a new cluster in three regions, of the same tree as `template`. */
 async function inRegions<T>(template: Cluster, nodes: number, work: (cluster: Cluster) => Promise<T>) {
@@ -42,34 +43,44 @@ async function electIn(cluster: Cluster, zone: string): Promise<void> {
   )
 }
 
-/** Lets guests buy at the nodes of region a. Returns the milliseconds of each one's steps. */
+/** Returns the milliseconds of each step of a purchase. */
+async function timePurchase(cluster: Cluster, url: string, guest: Guest): Promise<typeof steps> {
+  const time = async (status: number, path: string, request: Request) => {
+    const sentMs = performance.now()
+    const { body } = await cluster.http.expect(status, url, path, request)
+    return { body, tookMs: performance.now() - sentMs }
+  }
+  const addition = await time(200, '/api/cart/items', createAddition(guest, 0))
+  const order = await time(201, '/api/orders', createOrder(guest))
+  const { id } = JSON.parse(order.body) as { id: string }
+  const headers = { cookie: `souk_session=${guest.token}` }
+  const page = await time(200, `/orders/${id}?new=true`, { headers })
+  if (!page.body.includes('data-new="true"')) throw new Error('the page does not confirm the order')
+  return { addition: addition.tookMs, order: order.tookMs, page: page.tookMs }
+}
+
+/**
+ * Lets guests buy at the nodes of region a. Returns each one's shortest wait for each step, which has all of
+ * the distance and little of the machine's noise.
+ */
 async function buy(cluster: Cluster, count: number): Promise<(typeof steps)[]> {
   const urls = cluster.urls.filter((_, position) => getZone(position) === 'a')
-  const purchases = []
+  const shortest = []
   for (let number = 0; number < count; number += 1) {
     const url = cycle(urls, number)
-    const time = async (status: number, path: string, request: Request) => {
-      const sentMs = performance.now()
-      const { body } = await cluster.http.expect(status, url, path, request)
-      return { body, tookMs: performance.now() - sentMs }
-    }
     const guest = await createGuest(cluster, url)
-    const addition = await time(200, '/api/cart/items', createAddition(guest, number))
-    const order = await time(201, '/api/orders', createOrder(guest))
-    const { id } = JSON.parse(order.body) as { id: string }
-    const page = await time(200, `/orders/${id}?new=true`, {
-      headers: { cookie: `souk_session=${guest.token}` },
-    })
-    if (!page.body.includes('data-new="true"')) throw new Error('the page does not confirm the order')
-    purchases.push({ addition: addition.tookMs, order: order.tookMs, page: page.tookMs })
+    const purchases: (typeof steps)[] = []
+    while (purchases.length < purchasesPerGuest) purchases.push(await timePurchase(cluster, url, guest))
+    const findLeast = (step: keyof typeof steps): number => Math.min(...purchases.map((waits) => waits[step]))
+    shortest.push({ addition: findLeast('addition'), order: findLeast('order'), page: findLeast('page') })
   }
-  return purchases
+  return shortest
 }
 
 async function countRoundTrips({ scale }: Run, cluster: Cluster): Promise<[string, number][]> {
   await electIn(cluster, 'a')
-  await buy(cluster, scale(3 * purchasesCount))
-  const purchases = await buy(cluster, scale(purchasesCount))
+  await buy(cluster, scale(guestsCount / 2))
+  const purchases = await buy(cluster, scale(guestsCount))
   return (Object.keys(steps) as (keyof typeof steps)[]).map((step) => {
     const waitMs = quantile(
       purchases.map((purchase) => purchase[step]),
@@ -117,7 +128,7 @@ export const farPrimary = defineScenario({
     mapBoth(clusters, (template) =>
       inRegions(template, 3, async (cluster) => {
         const timeOrders = async (): Promise<number> =>
-          median((await buy(cluster, scale(purchasesCount))).map(({ order, page }) => order + page))
+          median((await buy(cluster, scale(guestsCount))).map(({ order, page }) => order + page))
         await electIn(cluster, 'c')
         const movesBefore = await cluster.countMoves()
         const [firstMs] = await Promise.all([timeOrders(), sleep(scale(600_000))])

@@ -22,6 +22,7 @@ import { withHold } from './holds.ts'
 import {
   canReopen,
   getCashLedger,
+  getEditedTotal,
   getExpectedLedger,
   getLedger,
   getQuote,
@@ -199,7 +200,7 @@ function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
   const { paid, refunded, balance } = ledger
   const payments = order.history.map(({ status, amount }) => (status === 'paid' ? amount! : 0))
   if (toPaymentState(ledger) === 'refund-due')
-    return { amount: Math.min(Math.abs(balance), Math.max(order.total, ...payments)) }
+    return { amount: Math.min(Math.abs(balance), Math.max(getEditedTotal(order), ...payments)) }
   const remainder = getRemainder(order)
   return { amount: paid - refunded, credit: computeCredit(getQuote(order), remainder, requestAll(remainder)) }
 }
@@ -265,6 +266,11 @@ function planWriteOff(order: OrderRecord): Plan | Rejection {
   return balance > 0 ? { amount: balance } : { problem: 'nothing is due for the order' }
 }
 
+function planCancellation({ voidsReturn }: OrderChange, { exchangeFor }: OrderRecord): Plan | Rejection {
+  if (voidsReturn !== true) return {}
+  return exchangeFor ? { voidsReturn } : { problem: 'the order is no exchange', path: 'voidsReturn' }
+}
+
 function planReopening(order: OrderRecord): Plan | Rejection {
   const entry = { status: 'reopened', at: '', by: 'admin' } as const
   const { status } = getLedger({ ...order, history: [...order.history, entry] })
@@ -273,7 +279,7 @@ function planReopening(order: OrderRecord): Plan | Rejection {
 
 function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { paid, balance } = getLedger(order)
-  const amount = change.amount ?? (balance > 0 ? balance : order.total)
+  const amount = change.amount ?? (balance > 0 ? balance : getEditedTotal(order))
   const max = Math.max(0, paidMax - paid)
   return amount <= max
     ? { amount }
@@ -331,7 +337,7 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
   if (!hasRoom(change, order))
     return { problem: withValues('an order has at most {count} changes', { count: changesMax }) }
-  if (to === 'cancelled') return {}
+  if (to === 'cancelled') return planCancellation(change, order)
   if (to === 'reopened') return planReopening(order)
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)

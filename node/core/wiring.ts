@@ -4,6 +4,7 @@
 
 import { minuteMs } from '../util/durations.ts'
 import type { Environment } from '../util/environment.ts'
+import { TroubleRegistry } from '../util/troubles.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
 import { ChangeStreams } from './cluster/changes.ts'
@@ -100,6 +101,7 @@ function wireLog(options: Options) {
     logReaders,
     raftDriver,
     readiness,
+    troubles: new TroubleRegistry(),
     catalogHooks: new CatalogHooks(),
   }
 }

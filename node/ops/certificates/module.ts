@@ -3,6 +3,7 @@ import { settingsModule } from '../../shop/settings/module.ts'
 import { CertificateService } from './certificates.ts'
 import { PortGate } from './port-gate.ts'
 import type { HttpsPorts } from './port.ts'
+import { watchCertificates } from './troubles.ts'
 
 /** The cluster's TLS certificate, and the decision whether this node's public ports are open. */
 export const certificatesModule = defineModule({
@@ -15,6 +16,7 @@ export const certificatesModule = defineModule({
   },
   create: (core, { settings }, { https = null }: { readonly https?: HttpsPorts | null }) => {
     const certificates = new CertificateService({ ...core, settings, https })
+    watchCertificates(core, certificates)
     return { certificates, portGate: new PortGate({ ...core, certificates, https }) }
   },
 })

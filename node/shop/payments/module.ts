@@ -12,6 +12,7 @@ import { PaymentsTable } from './payments-table.ts'
 import { GatewayService } from './payments.ts'
 import type { PaymentPorts } from './port.ts'
 import { RefundService } from './refunds.ts'
+import { watchPayments } from './troubles.ts'
 import { UnmatchedTable } from './unmatched-table.ts'
 
 /** The payment methods, and payments and refunds through gateways. */
@@ -139,6 +140,7 @@ export const paymentsModule = defineModule({
       hasProvider: () => gateways.list().length > 0 || hasPage(),
       canCharge: (amount) => gateways.listOffered(amount).length > 0 || hasPage(),
     })
+    watchPayments(core, clients, payments)
     quotes.setPayableCheck((purchase) => payments.isPayable(purchase))
     return { payments, gateways, refunds: new RefundService(core, orders, gateways) }
   },

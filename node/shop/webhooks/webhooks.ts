@@ -6,11 +6,13 @@ import { atField, withValues } from '../../util/message.ts'
 import { every } from '../../util/timing.ts'
 import type { Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
+import type { PatiencePort } from '../events/delivery/failing.ts'
 import { collectReports, mergeDeliveries, timeAttempt } from '../events/delivery/history.ts'
 import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
 import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
+import { watchWebhooks } from './troubles.ts'
 import {
   webhookSecretsMax,
   type Webhook,
@@ -30,7 +32,7 @@ export class WebhookService {
   readonly #channel: WebhookChannel
   readonly #dispatcher: Dispatcher<ReceiverResponse>
 
-  constructor(context: WebhookContext) {
+  constructor(context: WebhookContext & PatiencePort) {
     this.#context = context
     const disable = async (name: string, why: string): Promise<void> => {
       const disabled = { at: formatInstant(context.clusterTime.calendarMs()), why }
@@ -38,6 +40,7 @@ export class WebhookService {
     }
     this.#channel = new WebhookChannel({ ...context, disable })
     this.#dispatcher = new Dispatcher(context, this.#channel)
+    watchWebhooks(context, this.#channel, context.alertAfterMs)
     context.records.onChange(() =>
       this.#channel.history.retainOnly(new Set(this.#all().map(({ name }) => name))),
     )

@@ -1,4 +1,4 @@
-/** Faults of a host that stays alive, but does its work slowly (P30). Each takes most of a minute. */
+/** Faults of a host that stays alive, but does its work slowly (P31). Each takes most of a minute. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { throttleFsyncs } from '../harness/abilities.ts'

@@ -1,4 +1,4 @@
-/** Checks P30: how long shoppers wait while one host is slow. */
+/** Checks P31: how long shoppers wait while one host is slow. */
 
 import type { UserId, VariantId } from '../../../node/util/ids.ts'
 import { slowHosts, type SlowHostKind } from '../faults/slow-hosts.ts'
@@ -46,7 +46,7 @@ export async function checkSlowHost(
   kind: SlowHostKind,
   variant: VariantId,
 ): Promise<void> {
-  const report = (text: string): void => cluster.violation(`P30: ${kind} at ${host.name}: ${text}`)
+  const report = (text: string): void => cluster.violation(`P31: ${kind} at ${host.name}: ${text}`)
   const finish = async <T>(work: Promise<T>[]): Promise<T[]> => {
     const outcome = await cluster.finish(Promise.all(work).catch(String), requestsLimitMs)
     if (Array.isArray(outcome)) return outcome

@@ -143,6 +143,8 @@ export class Host {
   loadPercent = 5
   /** The time that each fsync takes in addition, also after a restart. */
   diskThrottleMs = 0
+  /** The share of its disk that it reports as free. */
+  freeDiskShare = 0.5
   #disks = 1
   /** Whether a graceful stop is in progress. A start requested meanwhile is deferred until it ends. */
   #stopping = false
@@ -255,7 +257,10 @@ export class Host {
       logger,
       loadPercent: () => this.loadPercent,
       cpuTimeMs: () => (clock.monotonicMs() * this.loadPercent) / 100,
-      diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
+      diskSpace: () => ({
+        freeBytes: disk.isFull ? 0 : diskSizeBytes * this.freeDiskShare,
+        sizeBytes: diskSizeBytes,
+      }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
       download: (url) => network.imageHosts.download(url, clock),

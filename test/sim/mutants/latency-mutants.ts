@@ -24,30 +24,30 @@ function slowDown(role: 'primary' | 'secondary', kind: SlowHostKind): Scenario {
   }
 }
 
-/** Mutants that keep a slow host in the shoppers' way (P30). */
+/** Mutants that keep a slow host in the shoppers' way (P31). */
 export const latencyMutants: readonly Mutant[] = [
   {
     name: 'fsyncs are not timed',
     scenario: slowDown('secondary', 'throttled disk'),
-    violation: /P30: .*shopper/,
+    violation: /P31: .*shopper/,
     apply: () => mutate(DiskWaits.prototype, 'sample', () => 0),
   },
   {
     name: 'round trips are not timed',
     scenario: slowDown('secondary', 'lossy links'),
-    violation: /P30/,
+    violation: /P31/,
     apply: () => mutate(RoundTrips.prototype, 'sample', () => new Map()),
   },
   {
     name: 'a slow primary keeps its role',
     scenario: slowDown('primary', 'throttled disk'),
-    violation: /P30: .*shopper/,
+    violation: /P31: .*shopper/,
     apply: () => mutate(RaftDriver.prototype, 'transfer', async () => false),
   },
   {
     name: 'a slow node waits for its disk before it forwards',
     scenario: slowDown('secondary', 'throttled disk'),
-    violation: /P30: .*shopper/,
+    violation: /P31: .*shopper/,
     apply: () =>
       mutate(Homes.prototype, 'follow', async function (_original, user, assignment) {
         await this.adopt(user, assignment)
@@ -56,7 +56,7 @@ export const latencyMutants: readonly Mutant[] = [
   {
     name: 'a connection is used without an echo of a full-size packet',
     scenario: slowDown('secondary', 'black hole'),
-    violation: /P30/,
+    violation: /P31/,
     apply: () => mutate(BlackHoleDetector.prototype, 'onClosed', () => undefined),
   },
 ]

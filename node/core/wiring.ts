@@ -15,6 +15,10 @@ import type { MessageFields } from './cluster/fields.ts'
 import type { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { Admission } from './cluster/joining/admission.ts'
 import { Discovery } from './cluster/joining/discovery.ts'
+import { DiskWaits } from './cluster/latency/disk-waits.ts'
+import { PrimaryPlacement } from './cluster/latency/primary-placement.ts'
+import { RoundTrips } from './cluster/latency/round-trips.ts'
+import { SlownessMonitor } from './cluster/latency/slowness.ts'
 import { LinkMonitor } from './cluster/links.ts'
 import { createLogBacklog } from './cluster/log-backlog.ts'
 import { Members } from './cluster/members.ts'
@@ -129,7 +133,8 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     const wallsMs = failureDetector.livePeers().flatMap((id) => failureDetector.readWallMs(id) ?? [])
     return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
   }
-  const cluster = { ...base, members, announcer, primaryTracker, failureDetector }
+  const roundTrips = new RoundTrips({ ...base, members, primaryTracker })
+  const cluster = { ...base, members, announcer, primaryTracker, failureDetector, roundTrips }
   const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
   const admission = new Admission({ ...cluster, log })
   const discovery = new Discovery({ ...cluster, log })
@@ -161,6 +166,10 @@ export function wireCore(options: Options) {
   const rebalancer = new Rebalancer(cluster, homes)
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
+  const fsyncs = [raftDriver.keepAlive.waits, homes.commit.waits]
+  const diskWaits = new DiskWaits(cluster, cluster.stores.local, fsyncs)
+  const slowness = new SlownessMonitor({ ...cluster, diskWaits })
+  const primaryPlacement = new PrimaryPlacement(cluster)
   const fence = new TimelineFence(cluster)
   // Long enough for a network or a mount that comes up after the node.
   cluster.log.areJobsHeld = () => fence.mayBeOutdated(2 * minuteMs)
@@ -168,10 +177,22 @@ export function wireCore(options: Options) {
   const upgrades = new UpgradeService(cluster)
   const reports = new ReportRunner(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, fence, siblings, upgrades, reports },
+    core: {
+      ...cluster,
+      scrubber,
+      homes,
+      control,
+      links,
+      fence,
+      siblings,
+      upgrades,
+      reports,
+      primaryPlacement,
+    },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
+      [slowness, primaryPlacement],
     ].flat(),
   }
 }

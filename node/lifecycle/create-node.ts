@@ -17,7 +17,7 @@ import { createDownloader } from '../process/network/downloader.ts'
 import { createUrlCheck, createHttpPoster } from '../process/network/http-client.ts'
 import { ServiceClocks } from '../process/network/service-clocks.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
-import { startLoadMeter } from '../process/runtime/load-meter.ts'
+import { readCpuTimeMs, startLoadMeter } from '../process/runtime/load-meter.ts'
 import { readDiskSpace, restartProcess, systemPasswordHasher } from '../process/runtime/system.ts'
 import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
@@ -66,6 +66,7 @@ export function createNode(
     hasher: systemPasswordHasher(),
     logger,
     loadPercent: startLoadMeter(clock),
+    cpuTimeMs: readCpuTimeMs,
     diskSpace: () => readDiskSpace(flags.dataDirectory),
     readServiceLeadsMs: () => serviceClocks.readLeadsMs(),
     post: createHttpPoster({ toPrivate }),

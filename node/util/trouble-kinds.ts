@@ -28,6 +28,7 @@ const kinds = {
   'port-closed': { severity: 'critical', page: 'port-closed' },
   'wrong-clock': { severity: 'warning', page: 'clock-jump' },
   'storage-failed': { severity: 'critical', page: 'deleted-files' },
+  slow: { severity: 'warning', page: 'slow-node' },
   dead: { severity: 'warning', page: 'dead-node' },
   silent: { severity: 'warning', page: 'dead-node' },
   'disk-full': { severity: 'critical', page: 'full-disk' },

@@ -51,7 +51,7 @@ export type QueryOptions = {
    * attempt can begin.
    */
   readonly isReport?: boolean
-  /** Whether the handler predicts a command. The query then goes to the primary, whose rules will decide. */
+  /** Whether to ask the primary first, for example to predict a command, which its rules will decide. */
   readonly prefersPrimary?: boolean
 }
 
@@ -60,7 +60,12 @@ type VoterQuery = { readonly kind: string }
 /** The dependencies of `LogClient` and `VoterReads`. */
 export type LogClientOptions = Environment & {
   rpc: RpcRouter
-  failureDetector: { alive(member: MemberId): boolean; lastSeenMs(member: MemberId): number | null }
+  failureDetector: {
+    alive(member: MemberId): boolean
+    isSlow(member: MemberId): boolean
+    lastSeenMs(member: MemberId): number | null
+  }
+  roundTrips: { distanceMs(member: MemberId): number }
   members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks
   currentActor: () => Actor | undefined
@@ -195,25 +200,37 @@ export class VoterReads {
     return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs
   }
 
+  /** Returns the voters for a first attempt. A slow one would apply the newest entries late. */
+  #listVoters(): readonly MemberId[] {
+    const { primaryTracker, failureDetector } = this.#options
+    return primaryTracker.voters().filter((voter) => !failureDetector.isSlow(voter))
+  }
+
   /** Returns a live voter that is not the primary, preferably this node, or null. */
   #pickSecondary(): MemberId | null {
     const { selfId, primaryTracker, failureDetector, random } = this.#options
-    const others = primaryTracker.voters().filter((voter) => voter !== primaryTracker.primary()?.id)
+    const others = this.#listVoters().filter((voter) => voter !== primaryTracker.primary()?.id)
     if (others.includes(selfId)) return selfId
     const live = others.filter((voter) => failureDetector.alive(voter))
     return live[Math.floor(random.next() * live.length)] ?? null
   }
 
+  #listNearest(voters: readonly MemberId[]): MemberId[] {
+    const { roundTrips } = this.#options
+    const leastMs = Math.min(...voters.map((voter) => roundTrips.distanceMs(voter)))
+    return voters.filter((voter) => roundTrips.distanceMs(voter) === leastMs)
+  }
+
   #pickVoter(attempt: number): MemberId | null {
     const { selfId, failureDetector } = this.#options
-    const voters = this.#options.primaryTracker.voters()
+    const voters = attempt === 0 ? this.#listVoters() : this.#options.primaryTracker.voters()
     if (attempt === 0 && voters.includes(selfId)) return selfId
     // Every second attempt goes to the primary, because another voter may have failed without being detected
     // yet.
     const primary = this.#options.primaryTracker.primary()?.id
     if (attempt % 2 === 1 && primary !== undefined && voters.includes(primary)) return primary
     const live = voters.filter((voter) => failureDetector.alive(voter))
-    const candidates = live.length > 0 ? live : voters
+    const candidates = live.length === 0 ? voters : attempt === 0 ? this.#listNearest(live) : live
     if (candidates.length === 0) return null
     const start = Math.floor(this.#options.random.next() * candidates.length)
     return candidates[(start + attempt) % candidates.length] ?? null

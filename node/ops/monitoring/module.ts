@@ -23,6 +23,7 @@ import {
 } from './messages.ts'
 import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
+import { findSlowNodes } from './slow-nodes.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
 import { TroubleExchange } from './trouble-exchange.ts'
@@ -72,6 +73,7 @@ export const monitoringModule = defineModule({
     watchDisk(core)
     watchClock(core, ports)
     watchDivergences(core)
+    core.troubles.add(() => findSlowNodes(core))
     const status = new StatusReporter({
       ...core,
       backupDamage,

@@ -158,7 +158,7 @@ export class StatusReporter {
       isMember: members.selfIsMember(),
       isRemoved: members.isRemoved(selfId),
       isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
-      refusal: members.refusal(),
+      refusal: members.refusal() ?? this.#options.links.explainIsolation(),
       primary: this.#primaryAddress()?.node ?? null,
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),

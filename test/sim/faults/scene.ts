@@ -22,6 +22,8 @@ export class Scene {
   bucket: SimBucket | null = null
   /** Set when healing begins. Cancels everything scheduled with `later`. */
   isOver = false
+  /** Called when healing begins. */
+  readonly repairs: (() => void)[] = []
   /** No new fault is injected before this time. */
   quietUntilMs = 0
 

@@ -141,6 +141,8 @@ export class Host {
   install: ((stores: OpenedStores) => void) | null = null
   /** The CPU load that it reports. */
   loadPercent = 5
+  /** The time that each fsync takes in addition, also after a restart. */
+  diskThrottleMs = 0
   /** The share of its disk that it reports as free. */
   freeDiskShare = 0.5
   #disks = 1
@@ -223,6 +225,7 @@ export class Host {
       catalogVersionsMax,
       clock,
       flushTimes,
+      throttleMs: () => this.diskThrottleMs,
       flushed: this.#flushed,
     })
     const logger = this.#logger(clock)
@@ -253,6 +256,7 @@ export class Host {
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
+      cpuTimeMs: () => (clock.monotonicMs() * this.loadPercent) / 100,
       diskSpace: () => ({
         freeBytes: disk.isFull ? 0 : diskSizeBytes * this.freeDiskShare,
         sizeBytes: diskSizeBytes,

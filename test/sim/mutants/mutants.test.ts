@@ -13,6 +13,7 @@ import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { historyMutants } from './history-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
+import { latencyMutants } from './latency-mutants.ts'
 import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
 import { rescueMutants } from './rescue-mutants.ts'
@@ -29,6 +30,7 @@ const groups = {
   catalog: catalogMutants,
   carts: cartMutants,
   images: imageMutants,
+  latency: latencyMutants,
   security: securityMutants,
   bucket: bucketMutants,
   timelines: timelineMutants,

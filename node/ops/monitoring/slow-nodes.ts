@@ -1,0 +1,41 @@
+import type { SlowCause } from '../../core/cluster/latency/verdict.ts'
+import type { Core } from '../../core/wiring.ts'
+import { withValues } from '../../util/message.ts'
+import type { Trouble } from '../../util/troubles.ts'
+
+const texts: Record<SlowCause | 'packets', (node: string) => Pick<Trouble, 'sentence' | 'remedy'>> = {
+  disk: (node) => ({
+    sentence: withValues(
+      '{node} has given up its shoppers, because its disk is far slower than the others’.',
+      { node },
+    ),
+    remedy: withValues('Check the volume and its limits at {node}. It returns by itself.', { node }),
+  }),
+  cpu: (node) => ({
+    sentence: withValues('{node} has given up its shoppers, because it gets too little CPU time.', { node }),
+    remedy: withValues('Check the CPU limits, steal time and swapping at {node}. It returns by itself.', {
+      node,
+    }),
+  }),
+  network: (node) => ({
+    sentence: withValues('{node} has given up its shoppers, because its network loses or delays packets.', {
+      node,
+    }),
+    remedy: withValues('Check the packet loss and the bandwidth at {node}. It returns by itself.', { node }),
+  }),
+  packets: (node) => ({
+    sentence: withValues('{node} has given up its shoppers, because its network drops full-size packets.', {
+      node,
+    }),
+    remedy: withValues('Check the MTU at {node}. It returns by itself.', { node }),
+  }),
+}
+
+/** Names each slow node and its likely cause. */
+export function findSlowNodes({ members, failureDetector, links }: Core): Trouble[] {
+  return members.list().flatMap(({ id, node }) => {
+    const reported = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id)?.slow : undefined
+    const cause = links.isBehindBlackHole(id) ? 'packets' : reported
+    return cause === undefined ? [] : { kind: 'slow', nodes: [node], ...texts[cause](node) }
+  })
+}

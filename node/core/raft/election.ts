@@ -23,6 +23,11 @@ const goneMemoryTimeouts = 10
  * The initial backoff between campaigns after the primary was reported down. It doubles with each attempt.
  */
 const retryTicks = 2
+/**
+ * A vote waits for the voter's disk, which may take longer than an election timeout. So after `elections` in
+ * a row without a primary, a candidate doubles its wait each time, up to `factorMax` timeouts.
+ */
+const slowVotes = { elections: 4, factorMax: 16 }
 
 /**
  * Voters may campaign. So may a member whose removal is uncommitted, because it may be needed to commit that
@@ -109,6 +114,9 @@ export function requestPreVote(core: RaftState, to: MemberId): void {
 export function campaign(core: RaftState, transfer: boolean): void {
   becomeCandidate(core)
   setRetryTimer(core)
+  core.electionStreak += 1
+  const factor = Math.min(slowVotes.factorMax, 2 ** (core.electionStreak - slowVotes.elections))
+  if (factor > 1) core.fireElectionIn(factor * core.electionTimeoutTicks)
   if (voteResult(core.config.voters, core.votes) === 'won') {
     becomePrimary(core)
     return

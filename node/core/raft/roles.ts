@@ -48,6 +48,7 @@ function recordPrimaryContact(core: RaftState, primary: MemberId): void {
   core.primaryOfTerm = primary
   core.ticksSincePrimary = 0
   core.electionElapsedTicks = 0
+  core.electionStreak = 0
   core.fastRetries = null
 }
 
@@ -99,6 +100,7 @@ export function becomePrimary(core: RaftState): void {
   core.primary = core.self
   core.primaryOfTerm = core.self
   core.votes.clear()
+  core.electionStreak = 0
   core.fastRetries = null
   core.lease = new Lease(core.options.leaseMs)
   core.uncommittedBytes = 0

@@ -60,6 +60,8 @@ export class RaftState {
 
   electionElapsedTicks = 0
   electionTimeoutTicks: number
+  /** How many elections this member has started since it last knew a primary. */
+  electionStreak = 0
   ticksSincePrimary = 0
   votes = new Map<MemberId, boolean>()
   /** Whether the driver allows this member to become primary. */

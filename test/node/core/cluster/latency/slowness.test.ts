@@ -68,6 +68,18 @@ test.for([
   expect(n1.api.cluster.view().term).toBe(term)
 })
 
+test.for([1_000, 3_000])('an election ends although it needs a vote that takes %i ms', async (fsyncMs) => {
+  const { cluster, n1, n2, n3 } = await start()
+  n3.diskThrottleMs = fsyncMs
+  // n3 misses an entry, so only n2 can win.
+  n3.kill()
+  await cluster.run(changeCatalog(n2))
+  n1.kill()
+  n3.start()
+  expect(await cluster.until(() => cluster.primary === n2, 60_000)).toBe(true)
+  await cluster.run(changeCatalog(n2))
+})
+
 test('a slow node serves while the others are drained, and its return ends no drain', async () => {
   const { cluster, n1, n2, n3 } = await start()
   n3.diskThrottleMs = 500

@@ -8,7 +8,7 @@ import type { AppliedDiscount } from '../discounts/discount.ts'
 import { listExcluded } from '../discounts/scope.ts'
 import { deductCredits, getCurrent } from '../orders/ledger/current.ts'
 import { getQuote, getRemainder, listStoredCredits } from '../orders/ledger/ledger.ts'
-import { findCodeOwner, listCovered, listSharing } from '../orders/ledger/shared-code.ts'
+import { findCodeOwner, listCovered, listSharing, sumForfeited } from '../orders/ledger/shared-code.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { computeCredit, type Credit } from '../quotes/credits.ts'
@@ -123,15 +123,22 @@ export function divideDiscount(
   if (code === null || code.value.type === 'free-shipping')
     return { shares: parts.map(() => 0), passedOn: new Map() }
   const holdings = listHoldings(tables, subject, code)
-  const sumHeld = (when: 'before' | 'beside', field: 'amount' | 'given'): number =>
+  const sumHeld = (when: 'before' | 'beside', field: 'quantity' | 'amount' | 'given'): number =>
     sum(holdings.flatMap((holding) => holding[when].map((line) => line[field])))
   const covered = parts.map(({ variant }, index) => (code.excluded?.includes(variant) ? 0 : amounts[index]!))
   const subtotal = sumHeld('beside', 'amount') + sum(covered)
-  // A refund has taken its share of the code with it, which a mere change of size does not bring back.
+  const units =
+    sumHeld('beside', 'quantity') +
+    sum(parts.map(({ variant, quantity }) => (code.excluded?.includes(variant) ? 0 : quantity)))
+  const max =
+    code.value.type === 'amount' && holdings[0] !== undefined
+      ? code.value.amount - sumForfeited((id) => tables.orders.get(id)!, holdings[0].order, units)
+      : subtotal
+  // A mere change of size keeps the rounding of earlier credits.
   const whole =
     subtotal === sumHeld('before', 'amount')
       ? sumHeld('before', 'given')
-      : computeDiscount(subtotal, code.value)
+      : Math.min(max, computeDiscount(subtotal, code.value))
   const rest = Math.max(0, whole - sumHeld('beside', 'given'))
   const isCarried =
     sum(parts.map(({ given }) => given)) === rest &&

@@ -345,7 +345,7 @@ function checkTransition(
     to === 'reopened'
       ? checkReopening(tables, order, versions[0]!, ignoreLimits)
       : voids.map((one) => checkCreditVoid(tables, one, ignoreLimits)).find(Boolean)
-  return rejection ?? (ignoreLimits ? null : checkCodeAmount(tables, versions))
+  return rejection ?? checkCodeAmount(tables, versions)
 }
 
 /** Moves the offsets ahead of a void, so that its invoice and its e-mail ask for the right amount. */

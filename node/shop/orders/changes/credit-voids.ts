@@ -71,8 +71,10 @@ export function checkCodeAmount({ orders }: OrderRows, versions: readonly OrderR
   const code = versions.map((order) => findExceededCode(read, after, order)).find(Boolean)?.code
   if (code === undefined) return null
   return {
-    problem: withValues('the code {code} was used up by other orders', { code }),
-    path: 'ignoreLimits',
+    problem: withValues(
+      'the code {code} would give more than its amount; create a new order for these items instead',
+      { code },
+    ),
   }
 }
 

@@ -193,7 +193,32 @@ describe('a code', () => {
     expect(() => shop.edit(id, { mug: 1, S: 1 }, { discountCode: null })).toThrow('keeps its code')
     shop.change(exchange, undo)
     expect(shop.describe(id)).toMatchObject({ balance: 4_000, discount: 3_000 })
-    expect(() => shop.change(exchange, 'reopened')).toThrow('used up')
+    expect(() => shop.change(exchange, { to: 'reopened', ignoreLimits: true })).toThrow(
+      'more than its amount',
+    )
+  })
+
+  test('gives the share of a refunded item only to one that takes its place', () => {
+    const shop = new Shop()
+    const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), {
+      to: 'refunded',
+      lines: [{ line: 0, quantity: 1 }],
+    })
+    const edits: Items[] = [{ XL: 1 }, { M: 1 }, { M: 2 }, { M: 1 }, { vase: 1 }, { S: 1 }]
+    const balances = edits.map((items) => {
+      shop.edit(id, items)
+      return shop.balance(id)
+    })
+    expect(balances).toEqual([500, 0, 2_500, 0, 7_500, 0])
+  })
+
+  test.for(['cancelled', 'refunded'] as const)('keeps its rest after an exchange was %s', (to) => {
+    const shop = new Shop()
+    const id = shop.change(shop.sell({ S: 2 }, 'SHIRTS'), 'shipped')
+    shop.change(shop.swap(id, 'S', 'M'), to)
+    const { balance } = shop.describe(id)
+    shop.swap(id, 'S', 'XL')
+    expect(shop.describe(id)).toMatchObject({ balance: balance + 500, discount: 1_500 })
   })
 
   test('that an edit has removed comes back as it was agreed, also after its end', () => {

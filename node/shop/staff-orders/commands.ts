@@ -22,7 +22,7 @@ import { resultByReference } from '../orders/commands.ts'
 import { planOffsets, withVersions } from '../orders/ledger/exchanges.ts'
 import { hasHold, withHold } from '../orders/ledger/holds.ts'
 import { listDocuments } from '../orders/ledger/invoicing.ts'
-import { isOpenStatus } from '../orders/ledger/ledger.ts'
+import { getAmountDue, isOpenStatus } from '../orders/ledger/ledger.ts'
 import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
@@ -266,10 +266,7 @@ function applyEdit(
     )
   const entry = { status: 'edited', at: formatInstant(position.atMs), by: 'admin', reference } as const
   const keepsLines = plan.keepsLines || undefined
-  const history = [
-    ...before.history,
-    { ...entry, ...omitUndefined({ name, credit, keepsLines }), previous: pickItems(before) },
-  ]
+  const edit = { ...entry, ...omitUndefined({ name, credit, keepsLines }), previous: pickItems(before) }
   const {
     payBy,
     confirmBy,
@@ -277,7 +274,12 @@ function applyEdit(
     ...rest
   } = withItems(before, toStoredItems(tables, plan.items))
   const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
-  const edited = withHistory({ ...rest, ...terms, lineMetadata }, history)
+  const toEdited = (): OrderRecord =>
+    withHistory({ ...rest, ...terms, lineMetadata }, [...tables.orders.get(before.id)!.history, edit])
+  passOnDiscount(tables, before.id, subject, plan, position)
+  // The invoice and the e-mail must not ask for money that a return pays.
+  if (getAmountDue(toEdited()) > getAmountDue(before)) settleExchanges(tables, before, position, [toEdited()])
+  const edited = toEdited()
   tables.orders.setMetadata(edited)
   reserve(tables, before, plan, position.index)
   // Staff have decided what the order takes, so it no longer counts toward its client's limits.
@@ -285,7 +287,6 @@ function applyEdit(
   if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
   const isInvoiced = listDocuments(tables, before).length > 0
   const after = isInvoiced && isRestated ? reissueInvoice(tables, edited, position) : edited
-  passOnDiscount(tables, before.id, subject, plan, position)
   // `reserve` has moved the stock, so only the status may differ.
   return update(tables, { ...after, status: before.status }, after, position)
 }

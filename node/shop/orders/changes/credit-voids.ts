@@ -4,7 +4,7 @@ import type { EntryPosition } from '../../../core/log/commands.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { OrderId } from '../../../util/ids.ts'
 import { withValues } from '../../../util/message.ts'
-import { listRelated, withVersions } from '../ledger/exchanges.ts'
+import { listExchanges, listRelated, withVersions } from '../ledger/exchanges.ts'
 import { countDocuments, listDocuments } from '../ledger/invoicing.ts'
 import { isOpenStatus, isSale, isUnpaid, omitVoided } from '../ledger/ledger.ts'
 import { findExceededCode } from '../ledger/shared-code.ts'
@@ -91,9 +91,10 @@ export function restoreCredited(
   return { ...after, ...omitUndefined({ withheldDocuments }) }
 }
 
-/** Asks for the money of an exchange that stands although its return was just voided. */
+/** Asks for the money of an exchange whose return was just voided, and for that of its own exchanges. */
 export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosition): void {
   const order = tables.orders.get(id)!
+  for (const next of listExchanges(order)) if (!next.isVoided) billExchange(tables, next.order, position)
   if (!isUnpaid(order)) return
   // Its invoice says that it is paid.
   const [invoice] = listDocuments(tables, order)

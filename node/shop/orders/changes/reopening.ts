@@ -44,6 +44,9 @@ export function checkReopening(
 ): Rejection | null {
   const rejection = checkCustomer(tables, before)
   if (rejection !== null) return rejection
+  // Its customer would be asked for the full price.
+  if (before.history.findLast(({ status }) => status === 'cancelled')?.voidsReturn)
+    return { problem: 'the exchange was undone; exchange the items of the first order again' }
   // The order would count as paid, and ship, while its money is on the way back.
   if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
   return ignoreLimits ? null : checkLimits(tables, before, after)

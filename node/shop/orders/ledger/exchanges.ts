@@ -66,13 +66,14 @@ export function sumHeld(orders: readonly OrderRecord[]): number {
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []
   /** Returns an order's balance after the offsets of its exchanges, but without its own. */
-  const settle = (order: OrderRecord): number => {
+  const settle = (order: OrderRecord, followsVoid = false): number => {
     const { paid, refunded, credited } = getExpectedCash(order)
-    const awaited = Math.max(0, getEditedTotal(order) - paid)
+    // After a voided return, the debt goes to the order that has the items.
+    const awaited = followsVoid ? 0 : Math.max(0, getEditedTotal(order) - paid)
     let balance = order.total - credited - paid + refunded
-    for (const { order: id, value } of listExchanges(order)) {
+    for (const { order: id, value, isVoided } of listExchanges(order)) {
       const exchange = read(id)
-      const due = settle(exchange)
+      const due = settle(exchange, followsVoid || isVoided)
       const available = Math.max(0, -balance, Math.min(value, awaited - balance))
       const offset = due >= 0 ? Math.min(due, available) : -Math.min(-due, Math.max(0, balance))
       balance += offset

@@ -191,11 +191,11 @@ describe('a code', () => {
     shop.edit(id, { mug: 1, S: 1 })
     expect(shop.balance(id)).toBe(4_000)
     expect(() => shop.edit(id, { mug: 1, S: 1 }, { discountCode: null })).toThrow('keeps its code')
+    const voiding = { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry } as const
+    expect(() => shop.change(id, { ...voiding, ignoreLimits: true })).toThrow('more than its amount')
     shop.change(exchange, undo)
     expect(shop.describe(id)).toMatchObject({ balance: 4_000, discount: 3_000 })
-    expect(() => shop.change(exchange, { to: 'reopened', ignoreLimits: true })).toThrow(
-      'more than its amount',
-    )
+    expect(() => shop.change(exchange, 'reopened')).toThrow('was undone')
   })
 
   test('gives the share of a refunded item only to one that takes its place', () => {
@@ -287,6 +287,23 @@ test('a return that never arrives is voided, and the replacement is then due', (
   expect(shop.listDocuments(id).at(-1)).toMatchObject({ total: 4_490, amountDue: 0 })
   expect(shop.listDocuments(exchange).at(-1)).toMatchObject({ amountDue: 4_000 })
   expect(shop.stock('S')).toBe(98)
+})
+
+test('after a voided return, the last exchange of a chain is due', () => {
+  const shop = new Shop()
+  const id = shop.change(shop.sell({ S: 1 }), 'shipped')
+  const second = shop.change(shop.swap(id, 'S', 'M'), 'shipped')
+  const third = shop.swap(second, 'M', 'S')
+  shop.change(id, { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry })
+  expect([id, second, third].map((one) => shop.balance(one))).toEqual([0, 0, 4_000])
+  expect(shop.listDocuments(third).at(-1)).toMatchObject({ amountDue: 4_000 })
+})
+
+test('the invoice of an edited exchange does not ask for what its return pays', () => {
+  const shop = new Shop()
+  const exchange = shop.swap(shop.change(shop.sell({ S: 1 }), 'shipped'), 'S', 'mug')
+  shop.edit(exchange, { XL: 1 })
+  expect(shop.listDocuments(exchange)).toMatchObject([{}, {}, { total: 4_500, amountDue: 500 }])
 })
 
 test('the exchange of all of an order, and that of an exchange, can be undone', () => {

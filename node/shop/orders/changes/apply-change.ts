@@ -348,10 +348,15 @@ function checkTransition(
   return rejection ?? checkCodeAmount(tables, versions)
 }
 
-/** Moves the offsets ahead of a void, so that its invoice and its e-mail ask for the right amount. */
-function settleBeforeVoid(tables: OrderRows, id: OrderId, plan: Plan, position: EntryPosition): OrderRecord {
+/** Moves the offsets ahead of a change, so that its invoice and its e-mail ask for the right amount. */
+function settleAhead(
+  tables: OrderRows,
+  id: OrderId,
+  entry: HistoryEntry,
+  position: EntryPosition,
+): OrderRecord {
   const order = tables.orders.get(id)!
-  settleExchanges(tables, order, position, [toVoided({ order, plan })])
+  settleExchanges(tables, order, position, [withHistory(order, [...order.history, entry])])
   return tables.orders.get(id)!
 }
 
@@ -364,7 +369,6 @@ function commitTransition(
   position: EntryPosition,
 ): Changed {
   const { to, reference, restock } = change
-  const before = to === 'voided' ? settleBeforeVoid(tables, order.id, plan, position) : order
   // A change that is named otherwise than its entry has that name in its plan.
   const status = plan.status ?? (to as HistoryEntry['status'])
   const entry = {
@@ -372,6 +376,7 @@ function commitTransition(
     ...omitUndefined({ reference, restock }),
     ...plan,
   }
+  const before = to === 'voided' || to === 'reopened' ? settleAhead(tables, order.id, entry, position) : order
   let after = withHistory(before, [...before.history, entry])
   // No tracking is stored for an erased account, nor for a closed order that an erasure left without a
   // contact.

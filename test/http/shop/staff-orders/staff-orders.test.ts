@@ -211,4 +211,12 @@ test('the forms change a size, its text and the payment method, and undo an exch
   await clerk.post(`/admin/orders/${second}`, { ...cancellation, voidsReturn: 'true' })
   expect(toOrder(await read())).toMatchObject({ lines: [{ sku: 'SHIRT-M' }], total, balance: 0 })
   expect((await readMails(app)).map(({ text }) => text).join()).not.toContain('a refund')
+
+  const { json: third } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'c' })
+  await call(app, `/${String(third['id'])}/cancel`, {})
+  const { length } = await readMails(app)
+  await call(app, `/${String(third['id'])}/reopen`, {})
+  const reopening = (await readMails(app)).slice(length).map(({ text }) => text)
+  expect(reopening).toEqual([expect.stringMatching(/reopened[^]*From returned items/)])
+  expect(reopening[0]).not.toContain('Please pay')
 })

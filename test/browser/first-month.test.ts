@@ -199,8 +199,14 @@ async function dismissPacker(owner: Page, packer: Page): Promise<void> {
   await follow(owner, 'Pat')
   await owner.getByText('Remove staff member', { exact: true }).click()
   await follow(owner, 'Yes, remove staff member')
-  // Access ends within a second.
-  await expect.poll(() => packer.reload().then(() => packer.url())).toContain('/admin/login')
+  // The shop's clock runs fast, so after 45 real seconds the owner's login is no longer fresh.
+  const prompt = owner.locator('input[type=password]')
+  if (await prompt.isVisible()) {
+    await prompt.fill(password)
+    await Promise.all([owner.waitForEvent('load'), prompt.press('Enter')])
+  }
+  await see(owner, 'Staff updated.')
+  await packer.reload()
   await see(packer, 'Your session has ended.')
 }
 
@@ -261,7 +267,8 @@ describe.each([
       await dismissPacker(owner.page, packer.page)
       await checkBooks(owner.page, shop.app)
       await checkAuditLog(owner.page)
-      expect(owner.errors).toEqual([])
+      // The page that asks for the password again has the status 401.
+      expect(owner.errors.filter((error) => !error.includes('status of 401'))).toEqual([])
       expect(packer.errors).toEqual([])
       expect(caller.errors).toEqual([])
     })

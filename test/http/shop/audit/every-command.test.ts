@@ -130,6 +130,7 @@ test('the log opens after every kind of command that it records, and names who s
       await submit('member.declare', { member: { ...member, eligible: false } })
       await submit('member.update', { id: member.id, capacity: 2 })
     },
+    'member.prefer': { id: host.id },
     'member.retire': async () => {
       await submit('member.update', { id: member.id, eligible: true })
       await submit('member.retire', { id: member.id, confirmed: true })

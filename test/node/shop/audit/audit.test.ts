@@ -17,6 +17,7 @@ test('each kind of command is audited, or is known not to come from staff', () =
   )
   const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/
   expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
+    'backup.record-fork',
     'erasure.continue',
     'invoice-buyers.expire',
     'order.expire',

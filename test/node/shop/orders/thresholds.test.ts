@@ -37,13 +37,14 @@ function place(rate: Partial<ShippingRate>, discount: Partial<DiscountFields> = 
     isOncePerCustomer: false,
   }
   const code = { code: 'ONE', isEnabled: true, value: { type: 'amount', amount: 1 } } as const
-  voter.run({ kind: 'discount.put', fields: { ...code, ...conditions, ...discount } })
+  const fields = { ...code, ...conditions, ...discount }
+  voter.run({ kind: 'discount.put', fields })
   const { order } = voter.place({
     lines: [intentLine('lamp', 1, price)],
     contact: { name: 'Ada', country: 'DE' },
     terms: { availabilityIndex: 0, ...(Object.keys(discount).length > 0 && { discountCode: code.code }) },
   })
-  return { voter, order: order!, outcome: order!.reason ?? order!.total }
+  return { voter, fields, order: order!, outcome: order!.reason ?? order!.total }
 }
 
 test.for([
@@ -92,9 +93,9 @@ test.for([
   { unitPrice: price, result: { ok: true } },
   { unitPrice: price - 1, result: { message: expect.stringContaining('below the minimum') } },
 ])(
-  'an edit to $unitPrice keeps a code, but adds it only if it reaches the minimum',
+  'an edit to $unitPrice keeps or restores its code, but adds another only if it reaches the minimum',
   ({ unitPrice, result }) => {
-    const { voter, order } = place({}, { subtotalMin: price })
+    const { voter, fields, order } = place({}, { subtotalMin: price })
     const lines = [{ variant: order.lines[0]!.variant, quantity: 1, unitPrice }]
     const edit = (discountCode: string | null) => {
       const draft = { lines, discountCode, edit: { order: order.id } }
@@ -102,7 +103,9 @@ test.for([
     }
     expect(edit('ONE').ok).toBe(true)
     expect(edit(null).ok).toBe(true)
-    expect(edit('ONE')).toMatchObject(result)
+    expect(edit('ONE').ok).toBe(true)
+    voter.run({ kind: 'discount.put', fields: { ...fields, code: 'TWO' } })
+    expect(edit('TWO')).toMatchObject(result)
   },
 )
 

@@ -25,6 +25,7 @@ import {
 import { encodeBlock, encodeObject } from '../bucket/objects.ts'
 import type { Bucket, ListedObject } from '../bucket/port.ts'
 import type { BucketProgress } from '../bucket/progress.ts'
+import { findSpan } from '../bucket/retention.ts'
 import { historyHeartbeat } from '../messages.ts'
 import { catchUpCarts } from './catch-up-carts.ts'
 import { catchUp, planCatchUp } from './catch-up.ts'
@@ -44,6 +45,7 @@ import { replyToProbes } from './signs-of-life.ts'
 /** How long a starting node waits for progress, once its bucket has responded or is known to have more. */
 const patienceMs = minuteMs
 const retryDelayMs = 500
+const datedSegmentsMax = 100
 const resumedAfterMs = 2 * minuteMs
 
 /** The row of `local.db` that says that this node has restarted in order to catch up. */
@@ -63,7 +65,6 @@ type GuardContext = Core<RivalRows, { readonly catchUpNote: CatchUpNote }> & {
 export class HistoryGuard {
   readonly #context: GuardContext
   readonly #fencing: FencingExchange
-  readonly #createdAtMs: number
   /** Since when a member of this cluster has always been running. Null until the bucket has responded. */
   #startedAtMs: number | null = null
   /** The keys of the other histories' records, as of the last comparison. Null before the first. */
@@ -78,10 +79,9 @@ export class HistoryGuard {
   forkedAtMs = -Infinity
 
   constructor(context: GuardContext) {
-    const { clock, failureDetector, fence, fields } = context
+    const { failureDetector, fence, fields } = context
     this.#context = context
     this.#fencing = new FencingExchange(context, context.bucket)
-    this.#createdAtMs = clock.monotonicMs()
     fence.checkStorage = () => this.#check()
     fields.provide(historyHeartbeat, () =>
       this.#startedAtMs === null ? {} : { runningSinceMs: this.#startedAtMs },
@@ -206,7 +206,7 @@ export class HistoryGuard {
       return { timeline, histories: await splitHistories(bucket, timeline) }
     }
     const { timeline, histories } = await withTimeout(clock, read(), patienceMs, createError)
-    this.#register(timeline.history)
+    this.#register(timeline)
     this.#noteRecords(timeline.history, timeline.history)
     this.#stepBackIfTold(histories)
     if (!histories.some((one) => this.#differs(one))) this.#compared = new Set()
@@ -230,15 +230,17 @@ export class HistoryGuard {
     return timelines.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
   }
 
-  /** Dates this start, and after all `earlier` ones, because a snapshot may boot with yesterday's clock. */
-  #register(earlier: readonly Stored<'history'>[]): void {
+  /** Dates this start, after all that the bucket has, because a snapshot may boot with yesterday's clock. */
+  #register(timeline: StoredTimeline): void {
+    if (this.#startedAtMs !== null) return
     const { clock, signer } = this.#context
-    this.#startedAtMs ??= earlier
-      .filter(({ key }) => isSigned(key, signer))
-      .reduce(
-        (latestMs, { startedAtMs }) => Math.max(latestMs, startedAtMs + 1),
-        Math.max(0, Math.floor(clock.wallMs() - (clock.monotonicMs() - this.#createdAtMs))),
-      )
+    const recent = { ...timeline, log: timeline.log.slice(-datedSegmentsMax) }
+    const signed = filterObjects(recent, ({ key }) => isSigned(key, signer))
+    const latestMs = signed.history.reduce(
+      (ms, { startedAtMs }) => Math.max(ms, startedAtMs),
+      findSpan(signed).endMs,
+    )
+    this.#startedAtMs = Math.max(0, Math.floor(clock.wallMs()), latestMs + 1)
   }
 
   /** One request, unless it shows the record of a history that this node has not compared yet. */
@@ -252,7 +254,6 @@ export class HistoryGuard {
     const { own = [], foreign = [] } = Object.groupBy(records, ({ stamp }) =>
       belongsTo(stores.shop.generations(), stamp) ? 'own' : 'foreign',
     )
-    this.#register(records)
     this.#noteRecords(records, own)
     const published = this.#published
     if (
@@ -281,7 +282,7 @@ export class HistoryGuard {
   async compare(timeline: StoredTimeline): Promise<History[]> {
     const { backups, bucket, log } = this.#context
     const histories = await splitHistories(bucket, timeline)
-    this.#register(timeline.history)
+    this.#register(timeline)
     this.#stepBackIfTold(histories)
     const listForked = (): History[] => histories.filter((one) => this.#differs(one))
     const hasPrimary = log.primary() !== null
@@ -380,7 +381,7 @@ export class HistoryGuard {
     const { bucket, clock, random, signer, stores } = this.#context
     const own = this.#readOwn()
     if (own.generations.length === 0) return
-    this.#register([])
+    this.#register(createEmptyTimeline(this.#findId()!))
     const index = Math.max(own.generations.at(-1)!.index, stores.shop.rivals.get().index)
     if (this.#published?.index !== index || isLost) {
       const id = { ...this.#findId()!, writtenBy: own.generations }

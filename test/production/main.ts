@@ -436,8 +436,9 @@ await step('A takeover beside the live shop refuses, and if forced loses no orde
   internet.listFirst(a)
   const takeOver = `sudo souk init --domain ${domain} --restore recovery-file --take-over`
   await assert.rejects(c.run(`${takeOver} --skip-checks peers`), /the shop is still running/)
-  await orderDuring(async () => console.log(await c.run(`${takeOver} --force`)))
-  for (const host of [a, b]) await waitForStatus(host, /was replaced/)
+  // The last shopper leaves when the old hosts stop, because a cart of the last seconds is in no backup.
+  const waitForStop = () => Promise.all([a, b].map((host) => waitForStatus(host, /was replaced/)))
+  await Promise.all([c.run(`${takeOver} --force`).then(console.log), orderDuring(waitForStop)])
   assert.deepEqual(await listLostPurchases(c), lost)
   assert(smtp.mails.some((mail) => mail.to === `owner@${domain}` && /was replaced/.test(mail.source)))
 })

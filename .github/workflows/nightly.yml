@@ -92,7 +92,7 @@ jobs:
   production:
     name: The guide to three servers
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
         with:

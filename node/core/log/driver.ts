@@ -129,7 +129,9 @@ export class RaftDriver {
     this.#isSuspended = true
     this.#catchUpIndex = await work()
     if (this.#stopped) return
-    this.#commitIndex = Math.max(this.#catchUpIndex, this.appliedIndex)
+    // On a full disk, an installed snapshot is ahead of the log until that can be reset.
+    if (this.#options.stores.log.covers(this.#applier.applied))
+      this.#commitIndex = Math.max(this.#catchUpIndex, this.appliedIndex)
     this.#raft = this.#coreFromDisk()
     this.#inbox = this.#inbox.filter(({ kind }) => kind !== 'tick' && kind !== 'snapshot-installed')
     this.#ticks.discardElapsed()

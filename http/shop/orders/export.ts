@@ -1,6 +1,11 @@
 import type { z } from '@hono/zod-openapi'
-import { getCurrent, getOrdered, type CurrentItems } from '../../../node/shop/orders/ledger/current.ts'
-import { countReturned, getCashLedger, getRemainder } from '../../../node/shop/orders/ledger/ledger.ts'
+import { getCurrent, type CurrentItems } from '../../../node/shop/orders/ledger/current.ts'
+import {
+  countReturned,
+  getCashLedger,
+  getRemainder,
+  listCurrentEntries,
+} from '../../../node/shop/orders/ledger/ledger.ts'
 import { isVoided } from '../../../node/shop/orders/ledger/references.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
@@ -37,9 +42,12 @@ type Row = {
 }
 type Accounts = ReturnType<typeof computeAccounts>
 
-/** `credited` and `returned` count from the last edit, because the rows have deducted what went before. */
+/** The rows have `deducted` all stored credits, so `credited` and `returned` are those of a cancellation. */
 function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentItems) {
   const ledger = getCashLedger(order)
+  const credits = listCurrentEntries(order).flatMap(({ status, credit }) =>
+    status === 'edited' ? [] : (credit ?? []),
+  )
   const returned = countReturned(order)
   const shipped = countShipped(order)
   return {
@@ -48,7 +56,8 @@ function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentIte
     taxes: allocateTaxes(quote),
     credited: ledger.credited - order.total + total,
     creditedTax: sumTax(quote.taxes) - sumTax(getRemainder(order).taxes),
-    currentTotal: getCurrent(order).total,
+    deducted: sum(credits.map((credit) => credit.total)),
+    deductedTax: sumTax(credits.flatMap(({ taxes }) => taxes)),
     returned: lines.map(({ line, quantity }) => returned[line]! - order.lines[line]!.quantity + quantity),
     shipped: lines.map(({ line }) => shipped[line]),
   }
@@ -58,8 +67,12 @@ function sumTax(taxes: readonly TaxLine[]): number {
   return sum(taxes.map(({ tax }) => tax))
 }
 
-function amountColumn(read: (accounts: Accounts, line: number) => number) {
-  return ({ accounts, index, price }: Row) => accounts && price(read(accounts, index))
+function amountColumn(read: (accounts: Accounts) => number) {
+  return ({ accounts, price }: Row) => accounts && price(read(accounts))
+}
+
+function lineColumn(read: (accounts: Accounts, row: Row) => Cell) {
+  return (row: Row) => row.line && row.accounts && read(row.accounts, row)
 }
 
 /** Returns the payments or refunds of an order, without offsets and those that were voided. */
@@ -117,7 +130,7 @@ const columns: Columns<Row> = {
   'Refund reference': ({ order }) => joinReferences(order, 'refunded'),
   'Prices include tax': ({ accounts }) => accounts && String(accounts.quote.pricesIncludeTax),
   Subtotal: amountColumn(({ quote }) => quote.subtotal),
-  'Discount code': ({ order }) => order.quote?.discountCode?.code,
+  'Discount code': ({ order }) => (order.quote?.discountCode ?? order.quote?.inheritedCode)?.code,
   Discount: amountColumn(({ quote }) => quote.discount),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
   Shipping: amountColumn(({ quote }) => sum(quote.shipping.map(({ amount }) => amount))),
@@ -130,10 +143,10 @@ const columns: Columns<Row> = {
   'Amount due': amountColumn(({ balance }) => Math.max(0, balance)),
   'Refund due': amountColumn(({ balance }) => Math.max(0, -balance)),
   'Line number': ({ index }) => ({ value: String(index + 1) }),
-  'Line discount': amountColumn(({ quote }, line) => quote.lines[line]!.discount),
-  'Line tax rate': ({ accounts, index }) => accounts && { value: accounts.quote.lines[index]?.rate ?? '' },
-  'Line tax': amountColumn(({ taxes }, line) => taxes.lines[line]!),
-  'Line returned': ({ accounts, index }) => accounts && { value: String(accounts.returned[index]) },
+  'Line discount': lineColumn(({ quote }, { index, price }) => price(quote.lines[index]!.discount)),
+  'Line tax rate': lineColumn(({ quote }, { index }) => ({ value: quote.lines[index]!.rate })),
+  'Line tax': lineColumn(({ taxes }, { index, price }) => price(taxes.lines[index]!)),
+  'Line returned': lineColumn(({ returned }, { index }) => ({ value: String(returned[index]) })),
   'Payment method': ({ order }) => order.paymentMethod,
   Holds: ({ order }) => order.holds?.join(', '),
   Company: ({ order }) => order.contact?.company,
@@ -149,17 +162,18 @@ const columns: Columns<Row> = {
   'Line metadata': ({ line }) => JSON.stringify(line?.metadata),
   // Only in the first row, so that a file does not grow with the product of lines and metadata.
   Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
-  'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
+  'Line shipped': lineColumn(({ shipped }, { index }) => ({ value: String(shipped[index]) })),
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
   'Exchange for': ({ order }) => order.exchangeFor?.number,
   'Exchange offset': amountColumn(({ offset }) => offset),
   Adjustment: amountColumn(({ quote }) => getAdjustment(quote)),
-  'Current total': amountColumn(({ currentTotal }) => currentTotal),
+  Deducted: amountColumn(({ deducted }) => deducted),
+  'Deducted tax': amountColumn(({ deductedTax }) => deductedTax),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {
   const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
-  const items = getOrdered(order)
+  const items = getCurrent(order)
   const lines = items.lines.length === 0 ? [undefined] : items.lines
   const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
   const accounts = order.number === null ? null : computeAccounts(order, items)

@@ -7,13 +7,8 @@ import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
 import { watchOrder, watchTransition } from './audit.ts'
-import {
-  completeIfReady,
-  applyExpiry,
-  applyHeldInvoice,
-  applyInvoice,
-  applyTransition,
-} from './changes/apply-change.ts'
+import { completeIfReady, applyExpiry, applyTransition } from './changes/apply-change.ts'
+import { applyHeldInvoice, applyInvoice } from './changes/apply-invoice.ts'
 import { applyMetadata } from './changes/apply-metadata.ts'
 import { applyCorrection } from './changes/correction.ts'
 import { applyDeletion } from './changes/deletion.ts'

@@ -294,6 +294,9 @@ export class OrderTable {
     return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
   }
 
+  /** Returns an order that must exist, such as one that another order names. */
+  readonly read = (id: OrderId): OrderRecord => this.get(id)!
+
   getHead(id: OrderId): OrderHead | null {
     const row = this.#connection.one<HeadRow>(`${selectHead} WHERE id = ?`, id)
     return row === undefined ? null : toHead(row)

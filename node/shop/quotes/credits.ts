@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod'
-import { orderIdSchema } from '../../util/id-schemas.ts'
 import { allocate, scale, sum } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
@@ -21,8 +20,6 @@ export const creditSchema = z.object({
   /** What is credited of the shipping, or null. `shippingShares` divides it like the order's `shipping`. */
   shipping: z.int().nullable(),
   shippingShares: z.array(z.int()).optional(),
-  /** Set if its price reductions are a part of the code's amount, for which this order has no room. */
-  discountFrom: orderIdSchema.optional(),
   /** The part of the lines and shipping that the shop keeps. */
   fee: z.int().optional(),
   /**

@@ -14,6 +14,8 @@ import {
   settleExchanges,
   storeChange,
   update,
+  settleAhead,
+  withRepricing,
 } from '../orders/changes/apply-change.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
 import { findReissueProblem, reissueInvoice } from '../orders/changes/reissue.ts'
@@ -22,8 +24,14 @@ import { resultByReference } from '../orders/commands.ts'
 import { planOffsets, withVersions } from '../orders/ledger/exchanges.ts'
 import { hasHold, withHold } from '../orders/ledger/holds.ts'
 import { listDocuments } from '../orders/ledger/invoicing.ts'
-import { getAmountDue, isOpenStatus } from '../orders/ledger/ledger.ts'
-import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/ledger/state-machine.ts'
+import { isOpenStatus } from '../orders/ledger/ledger.ts'
+import {
+  getOrderAtRevision,
+  toErrorData,
+  withHistory,
+  withItems,
+  pickItems,
+} from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { paymentMethodSchema } from '../orders/payment-methods.ts'
@@ -97,23 +105,6 @@ function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMe
   return list.some(Boolean) ? list : undefined
 }
 
-/** Credits the other orders that share a code with the order `id` what that has no room for. */
-function passOnDiscount(
-  tables: OrderRows,
-  id: OrderId,
-  { base }: Subject,
-  { passedOn }: DraftPlan,
-  position: EntryPosition,
-): void {
-  const entry = { status: 'credited', at: formatInstant(position.atMs), by: 'system' } as const
-  for (const [other, credit] of passedOn) {
-    if (other === base?.id) continue
-    const order = tables.orders.get(other)!
-    const history = [...order.history, { ...entry, credit: { ...credit, discountFrom: id } }]
-    storeChange(tables, order, withHistory(order, history), position)
-  }
-}
-
 function toNewOrder(
   tables: OrderRows,
   { id, hash, by: name }: z.infer<typeof createBody>,
@@ -156,7 +147,7 @@ function payByReturn(
   tables: OrderRows,
   placed: OrderRecord,
   { draft, base }: Subject,
-  { credit, passedOn }: DraftPlan,
+  { credit, repriced }: DraftPlan,
   position: EntryPosition,
 ): OrderRecord {
   const first = base!
@@ -166,15 +157,23 @@ function payByReturn(
   const exchange = { order: order.id, number: order.number! }
   const goods = {
     ...entry,
-    credit: { ...credit!, ...(passedOn.has(first.id) && { discountFrom: order.id }) },
+    credit,
     ...omitUndefined({ restock: draft.exchange!.restock, isReturn }),
     exchange,
   }
-  const credited = withHistory(first, [...first.history, { ...goods, status: 'credited' }])
-  const read = withVersions((id) => tables.orders.get(id)!, [order, credited])
-  const amount = planOffsets(read, credited).find((change) => change.exchange === order.id)?.amount ?? 0
-  const offset = withHistory(first, [...first.history, { ...goods, status: 'refunded', amount }])
-  storeChange(tables, first, amount > 0 ? offset : credited, position)
+  const { read } = tables.orders
+  const withReturn = (amount: number): OrderRecord => {
+    const before = withRepricing(read(first.id), repriced, position.atMs)
+    const money = amount > 0 ? ({ status: 'refunded', amount } as const) : ({ status: 'credited' } as const)
+    return withHistory(before, [...before.history, { ...goods, ...money }])
+  }
+  settleAhead(tables, [withReturn(0), order], repriced, position)
+  const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
+  const amount = offsets.find((change) => change.exchange === order.id)?.amount ?? 0
+  const isRepriced = repriced.some(({ id }) => id === first.id)
+  const before = read(first.id)
+  const after = withReturn(amount)
+  storeChange(tables, before, isRepriced ? reissueInvoice(tables, after, position) : after, position)
   if (amount <= 0) return order
   return withHistory(order, [
     ...order.history,
@@ -198,7 +197,6 @@ export const createOrder = command('order.create', {
         ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
       }
       const placed = toNewOrder(tables, body, subject, items, position.atMs)
-      passOnDiscount(tables, placed.id, subject, plan, position)
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
       // The confirmation must not ask for money that the return has paid.
@@ -220,10 +218,6 @@ export const createOrder = command('order.create', {
     return () => watched.flatMap((describe) => describe?.() ?? [])
   },
 })
-
-function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): OrderItems {
-  return { lines, total, ...omitUndefined({ requiresShipping, quote }) }
-}
 
 function hasOtherItems(before: OrderRecord, items: OrderItems): boolean {
   const describe = ({ lines, total, quote }: OrderItems): string =>
@@ -276,17 +270,14 @@ function applyEdit(
   const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
   const toEdited = (): OrderRecord =>
     withHistory({ ...rest, ...terms, lineMetadata }, [...tables.orders.get(before.id)!.history, edit])
-  passOnDiscount(tables, before.id, subject, plan, position)
-  // The invoice and the e-mail must not ask for money that a return pays.
-  if (getAmountDue(toEdited()) > getAmountDue(before)) settleExchanges(tables, before, position, [toEdited()])
+  settleAhead(tables, [toEdited()], plan.repriced, position)
   const edited = toEdited()
   tables.orders.setMetadata(edited)
   reserve(tables, before, plan, position.index)
   // Staff have decided what the order takes, so it no longer counts toward its client's limits.
   tables.unpaid.delete(before.id)
   if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
-  const isInvoiced = listDocuments(tables, before).length > 0
-  const after = isInvoiced && isRestated ? reissueInvoice(tables, edited, position) : edited
+  const after = isRestated ? reissueInvoice(tables, edited, position) : edited
   // `reserve` has moved the stock, so only the status may differ.
   return update(tables, { ...after, status: before.status }, after, position)
 }

@@ -3,23 +3,31 @@
  * order and its exchanges, so the steps that led there don't matter.
  */
 
-import type { OrderId } from '../../util/ids.ts'
 import type { AppliedDiscount } from '../discounts/discount.ts'
 import { listExcluded } from '../discounts/scope.ts'
-import { deductCredits, getCurrent } from '../orders/ledger/current.ts'
-import { getQuote, getRemainder, listStoredCredits } from '../orders/ledger/ledger.ts'
-import { findCodeOwner, listCovered, listSharing, sumForfeited } from '../orders/ledger/shared-code.ts'
+import { getCurrent, withCredit } from '../orders/ledger/current.ts'
+import { getQuote, getRemainder } from '../orders/ledger/ledger.ts'
+import {
+  findCodeOwner,
+  listSharing,
+  computeCodeValue,
+  divideCode,
+  listAgreed,
+  listHeld,
+  sumGiven,
+  type Covered,
+  type HeldLine,
+} from '../orders/ledger/shared-code.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { computeCredit, type Credit } from '../quotes/credits.ts'
-import { allocate, sum } from '../quotes/rounding.ts'
-import { computeDiscount, sumGross } from '../quotes/totals.ts'
+import { computeCredit } from '../quotes/credits.ts'
+import type { Quote } from '../quotes/quote.ts'
 import type { Subject } from './draft.ts'
 import { countReplaced, keepsPrice, type Part } from './parts.ts'
 
 /** Returns the code that applies to an order, which may be that of the order which it replaces. */
 function findAgreedCode({ orders }: OrderRows, order: OrderRecord | null): AppliedDiscount | undefined {
-  return (order && findCodeOwner((id) => orders.get(id)!, order).quote?.discountCode) ?? undefined
+  return (order && findCodeOwner(orders.read, order).quote?.discountCode) ?? undefined
 }
 
 /** Returns the order whose items a draft's order replaces, or null if that is no exchange. */
@@ -44,7 +52,7 @@ export function limitCode(
   code: AppliedDiscount,
 ) {
   const held = findAgreedCode(tables, base)?.id === code.id ? getCurrent(base!) : null
-  const covered = new Set(held && listCovered(held).map(({ line }) => line))
+  const covered = new Set(held && listHeld(base!).map(({ line }) => line))
   const agreed = new Map(held?.lines.map(({ variant, line }) => [variant, covered.has(line)]))
   for (const { variant, origin, taken } of held === null ? [] : parts)
     if (taken > 0 && keepsPrice(tables, variant, base!.lines[origin]!))
@@ -64,96 +72,50 @@ export function limitCode(
   return { ...code, excluded: excluded.length === 0 ? undefined : excluded }
 }
 
-/** Returns the credit for the units of an order that a draft replaces, and for amounts off the others. */
-function creditReplaced(
-  { draft, base }: Subject,
-  order: OrderRecord,
-  reductions: readonly number[] = [],
-): Credit {
-  const quantities = order.id === base?.id ? countReplaced(draft, order) : []
-  return computeCredit(getQuote(order), getRemainder(order), {
-    quantities,
-    reductions,
-    shipping: null,
-    amount: 0,
-  })
-}
-
-/** Returns the orders that share a code with a draft, with their covered lines `before` and `beside` it. */
-function listHoldings(tables: OrderRows, subject: Subject, code: AppliedDiscount) {
-  const holder = [subject.base, findReplaced(tables, subject)].find(
-    (order) => findAgreedCode(tables, order)?.id === code.id,
-  )
-  return (holder ? listSharing((id) => tables.orders.get(id)!, holder) : []).map((order) => ({
-    order,
-    before: listCovered(getCurrent(order)),
-    beside: listCovered(deductCredits(order, [...listStoredCredits(order), creditReplaced(subject, order)])),
-  }))
-}
-
-/** Returns the credits that take an amount off the covered lines beside a draft, by order. */
-function passOn(subject: Subject, holdings: ReturnType<typeof listHoldings>, amount: number) {
-  const credits = new Map<OrderId, Credit>()
-  let left = amount
-  for (const { order, beside } of holdings) {
-    const values = order.lines.map((_line, index) => beside.find(({ line }) => line === index)?.value ?? 0)
-    const share = Math.min(left, sum(values))
-    if (share <= 0) continue
-    const credit = creditReplaced(subject, order, allocate(share, values))
-    // The ledger ends an order of which nothing is owed.
-    if (credit.total === sumGross(getRemainder(order).taxes)) continue
-    credits.set(order.id, credit)
-    left -= share
-  }
-  return credits
+/** Returns an order without the units that a draft replaces. */
+function omitReplaced({ draft, base }: Subject, order: OrderRecord): OrderRecord {
+  if (order.id !== base?.id) return order
+  const request = { quantities: countReplaced(draft, order), shipping: null, amount: 0 }
+  return withCredit(order, computeCredit(getQuote(order), getRemainder(order), request))
 }
 
 /**
- * Returns what a code takes off each part of a draft, whose prices are `amounts`. If they have no room for a
- * code's amount, `passedOn` credits the rest to the other orders. That of an exchanged order includes the
- * return.
+ * Returns the `shares` of a code for the parts of a draft, and the lines `beside` it with theirs.
+ * @param priced The amount and the tax rate of each part.
  */
 export function divideDiscount(
   tables: OrderRows,
   subject: Subject,
-  parts: readonly Part[],
-  amounts: readonly number[],
-  code: AppliedDiscount | null,
-): { shares: number[]; passedOn: ReadonlyMap<OrderId, Credit> } {
-  if (code === null || code.value.type === 'free-shipping')
-    return { shares: parts.map(() => 0), passedOn: new Map() }
-  const holdings = listHoldings(tables, subject, code)
-  const sumHeld = (when: 'before' | 'beside', field: 'quantity' | 'amount' | 'given'): number =>
-    sum(holdings.flatMap((holding) => holding[when].map((line) => line[field])))
-  const covered = parts.map(({ variant }, index) => (code.excluded?.includes(variant) ? 0 : amounts[index]!))
-  const subtotal = sumHeld('beside', 'amount') + sum(covered)
-  const units =
-    sumHeld('beside', 'quantity') +
-    sum(parts.map(({ variant, quantity }) => (code.excluded?.includes(variant) ? 0 : quantity)))
-  const max =
-    code.value.type === 'amount' && holdings[0] !== undefined
-      ? code.value.amount - sumForfeited((id) => tables.orders.get(id)!, holdings[0].order, units)
-      : subtotal
-  // A mere change of size keeps the rounding of earlier credits.
-  const whole =
-    subtotal === sumHeld('before', 'amount')
-      ? sumHeld('before', 'given')
-      : Math.min(max, computeDiscount(subtotal, code.value))
-  const rest = Math.max(0, whole - sumHeld('beside', 'given'))
-  const isCarried =
-    sum(parts.map(({ given }) => given)) === rest &&
-    parts.every(({ origin, taken, given }, index) =>
-      covered[index] === 0
-        ? given === 0
-        : covered[index] === taken * (subject.base?.lines[origin]?.unitPrice ?? 0),
-    )
-  const wanted = isCarried ? parts.map(({ given }) => given) : allocate(Math.min(rest, sum(covered)), covered)
-  const shares = wanted.map((share, index) =>
-    Math.min(share, Math.max(0, amounts[index]! - parts[index]!.reduction)),
+  priced: readonly (Part & Pick<Covered, 'amount' | 'rate'>)[],
+  { discountCode: code, pricesIncludeTax }: Pick<Quote, 'discountCode' | 'pricesIncludeTax'>,
+): { shares: number[]; beside: HeldLine[] } {
+  if (code === null || code.value.type === 'free-shipping') return { shares: priced.map(() => 0), beside: [] }
+  const { base } = subject
+  const { read } = tables.orders
+  const holder = [base, findReplaced(tables, subject)].find(
+    (order) => findAgreedCode(tables, order)?.id === code.id,
   )
-  // What is left of a percentage is only its rounding.
+  const sharing = holder ? listSharing(read, holder) : []
+  const before = sharing.flatMap(listHeld)
+  const beside = sharing.flatMap((order) => listHeld(omitReplaced(subject, order)))
+  const isCarried = priced.every(
+    ({ origin, taken, amount, variant }) =>
+      code.excluded?.includes(variant) === true || amount === taken * (base?.lines[origin]?.unitPrice ?? 0),
+  )
+  const lines = priced.map((part) => {
+    return { ...part, given: isCarried ? part.given : 0, max: part.amount - part.reduction }
+  })
+  const own = lines.filter(({ variant }) => !code.excluded?.includes(variant))
+  const value = computeCodeValue(read, holder ?? undefined, code.value, before, [...own, ...beside])
+  const rest = Math.max(0, value - sumGiven(beside))
+  const precedents = pricesIncludeTax || base === null ? null : [before, listAgreed(read, base)]
+  // A percentage would move only its rounding to other orders, which is not worth a new invoice.
+  const shares =
+    code.value.type === 'percent' && beside.length > 0
+      ? divideCode(rest, own, [], null)
+      : divideCode(rest + sumGiven(beside), own, beside, precedents)
   return {
-    shares,
-    passedOn: passOn(subject, holdings, code.value.type === 'amount' ? rest - sum(shares) : 0),
+    shares: lines.map((line) => shares.get(line) ?? 0),
+    beside: beside.map((line) => ({ ...line, given: shares.get(line) ?? line.given })),
   }
 }

@@ -1,22 +1,23 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
-import type { VariantId } from '../../util/ids.ts'
+import type { OrderId, VariantId } from '../../util/ids.ts'
 import { withValues } from '../../util/message.ts'
 import { orderTotalMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
-import { findReissueProblem } from '../orders/changes/reissue.ts'
-import { deductCredits } from '../orders/ledger/current.ts'
-import { listExchanges, listRelated, relatedOrdersMax } from '../orders/ledger/exchanges.ts'
-import { listDocuments } from '../orders/ledger/invoicing.ts'
+import { findReissueProblem, checkRepricing } from '../orders/changes/reissue.ts'
+import { getCurrent, withCredit } from '../orders/ledger/current.ts'
+import { listExchanges, listRelated, relatedOrdersMax, withVersions } from '../orders/ledger/exchanges.ts'
 import {
   countReturnable,
   getExpectedLedger,
   getRemainder,
   isSale,
-  listStoredCredits,
+  getQuote,
+  sumCredits,
 } from '../orders/ledger/ledger.ts'
-import { planTransition, type Rejection } from '../orders/ledger/state-machine.ts'
+import { alignTax, sumTotals, withShares } from '../orders/ledger/repricing.ts'
+import { planTransition, type Rejection, withItems } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { isErased, toCustomer } from '../orders/placing/apply.ts'
@@ -24,8 +25,8 @@ import { sum } from '../quotes/rounding.ts'
 import { canSell } from '../stock/stock.ts'
 import { findInheritedCode } from './discount.ts'
 import type { Draft, Preview, Subject } from './draft.ts'
-import { alignExchange, getEdited, priceDraft, type PricedDraft } from './pricing.ts'
-import { findEditProblem, findExchangeProblem } from './problems.ts'
+import { getEdited, priceDraft, type PricedDraft, deductShortfall } from './pricing.ts'
+import { findEditProblem, findExchangeProblem, findEditLimit } from './problems.ts'
 
 /**
  * A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned
@@ -34,6 +35,8 @@ import { findEditProblem, findExchangeProblem } from './problems.ts'
 export type DraftPlan = PricedDraft &
   Pick<Preview, 'current' | 'credited' | 'balance'> & {
     readonly rejection: Rejection | null
+    /** The related orders whose prices change with it. */
+    readonly repriced: readonly OrderRecord[]
     /** The units of each variant to take from stock. Below 0, they go back. */
     readonly units: ReadonlyMap<VariantId, number>
   }
@@ -46,8 +49,7 @@ const tooLarge = {
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base } = subject
   if (base === null) return null
-  const [invoice] = listDocuments(tables, base)
-  const isFull = (): boolean => listRelated((id) => tables.orders.get(id)!, base).length >= relatedOrdersMax
+  const isFull = (): boolean => listRelated(tables.orders.read, base).length >= relatedOrdersMax
   const problem =
     base.erasure !== undefined || isErased(tables, base.user)
       ? 'the customer was erased'
@@ -56,8 +58,7 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
           (isFull()
             ? withValues('an order has at most {count} exchanges', { count: relatedOrdersMax - 1 })
             : null))
-        : (findEditProblem(base) ??
-          (invoice === undefined ? null : findReissueProblem(tables, base, invoice)))
+        : (findEditProblem(base) ?? findReissueProblem(tables, base))
   return problem === null ? null : { problem }
 }
 
@@ -186,45 +187,69 @@ function checkCoverage(subject: Subject, { items, lines }: PricedDraft): 'no-eli
 
 type Settlement = Omit<DraftPlan, 'units'>
 
-function settleEdit(order: OrderRecord, priced: PricedDraft): Settlement {
-  const { paid, refunded, credited: earlier } = getExpectedLedger(order)
-  const credited = earlier + (priced.credit?.total ?? 0)
-  const owed = priced.items.total - credited
-  // The ledger ends an order of which nothing is owed and everything is refunded.
-  const isEmptied = owed === 0 && (credited > 0 || paid > refunded)
-  const rejection = isEmptied ? { problem: 'an order with a payment or a credit can’t become free' } : null
-  const { quote: current } = deductCredits(priced.items, listStoredCredits(order).concat(priced.credit ?? []))
-  return { ...priced, current, credited, balance: owed - paid + refunded, rejection }
+/**
+ * Prices the draft's order together with those that share its balance.
+ * @param versions The draft's order as it would be, and of an exchange the order with the return.
+ * @param quote Replaces that of the draft's order, without changing what the draft costs.
+ */
+function settle(
+  tables: OrderRows,
+  base: OrderRecord,
+  priced: PricedDraft,
+  versions: readonly OrderRecord[],
+  quote = priced.items.quote,
+) {
+  const { read } = tables.orders
+  const own = versions[0]!
+  const before = listRelated(read, base).filter(({ id, status }) => isSale(status) || id === base.id)
+  const others = before.flatMap(({ id }) => (id === own.id ? [] : withVersions(read, versions)(id)))
+  const shared = others.map((order) => withShares(order, priced.beside))
+  const after = alignTax(read, before, [{ ...own, quote, total: quote.total }, ...shared], [own, ...shared])
+  const repriced = after.slice(1).filter((order) => !others.includes(order))
+  const balances = listRelated(read, base).map((order) => getExpectedLedger(order).balance)
+  return {
+    ...priced,
+    items: { ...priced.items, quote: getQuote(after[0]!), total: after[0]!.total },
+    current: getCurrent(after[0]!).quote,
+    balance: sum(balances) + sumTotals(after) - sumTotals(before),
+    repriced,
+    rejection: checkRepricing(tables, repriced),
+  }
 }
 
-function settleExchange(order: OrderRecord, { exchange }: Draft, priced: PricedDraft): Settlement {
+function settleAlone(priced: PricedDraft, rejection: Rejection | null = null): Settlement {
+  const { quote, total } = priced.items
+  return { ...priced, current: quote, credited: 0, balance: total, repriced: [], rejection }
+}
+
+function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft): Settlement {
+  const edited = withCredit(withItems(order, priced.items), priced.credit)
+  const settled = { ...settle(tables, order, priced, [edited]), credited: sumCredits(edited) }
+  const { paid, refunded } = getExpectedLedger(order)
+  // The ledger ends an order of which nothing is owed and everything is refunded.
+  if (settled.current.total === 0 && (settled.credited > 0 || paid > refunded))
+    return { ...settled, rejection: { problem: 'an order with a payment or a credit can’t become free' } }
+  const problem = findEditLimit(order, getCurrent(edited))
+  return problem === null ? settled : { ...settled, rejection: { problem } }
+}
+
+function settleExchange(
+  tables: OrderRows,
+  order: OrderRecord,
+  { exchange }: Draft,
+  priced: PricedDraft,
+): Settlement {
   const { lines = [] } = exchange!
   const plan = lines.some(({ quantity }) => quantity > 0)
     ? planTransition({ to: 'credited', lines, isReturn: true }, order)
     : { problem: 'select the items that come back', path: 'lines' }
-  const { balance } = getExpectedLedger(order)
-  if ('problem' in plan) {
-    const rejection = { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' }
-    return {
-      ...priced,
-      current: priced.items.quote,
-      credited: 0,
-      balance: balance + priced.items.total,
-      rejection,
-    }
-  }
-  const credit = priced.passedOn.get(order.id) ?? plan.credit!
-  const quote = { ...priced.items.quote, ...alignExchange(order, credit, priced.items.quote) }
-  const items = { ...priced.items, quote, total: quote.total }
-  return {
-    ...priced,
-    items,
-    current: quote,
-    credit,
-    credited: credit.total,
-    balance: balance + quote.total - credit.total,
-    rejection: null,
-  }
+  if ('problem' in plan)
+    return settleAlone(priced, { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' })
+  const credit = plan.credit!
+  const created = withItems({ ...order, id: '' as OrderId, history: [] }, priced.items)
+  const quote = deductShortfall(priced.items.quote, credit)
+  const settled = settle(tables, order, priced, [created, withCredit(order, credit)], quote)
+  return { ...settled, credit, credited: credit.total }
 }
 
 /** Returns the units of each variant that lines need beyond those that the edited order has. */
@@ -249,10 +274,10 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
   const units = countUnits(draft, edited)
   const settled: Settlement =
     base === null
-      ? { ...priced, current: priced.items.quote, credited: 0, balance: priced.items.total, rejection: null }
+      ? settleAlone(priced)
       : edited === null
-        ? settleExchange(base, draft, priced)
-        : settleEdit(base, priced)
+        ? settleExchange(tables, base, draft, priced)
+        : settleEdit(tables, base, priced)
   const { subtotal, total } = settled.items.quote
   const noRate = 'no shipping rate covers this order; enter a method and a price of your own'
   const rejection =
@@ -264,6 +289,5 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
     (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
     (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
-  const elsewhere = [...priced.passedOn].map(([id, credit]) => (id === base?.id ? 0 : credit.total))
-  return { ...settled, balance: settled.balance - sum(elsewhere), rejection, units }
+  return { ...settled, rejection, units }
 }

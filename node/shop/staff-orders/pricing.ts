@@ -1,10 +1,10 @@
 /** Prices the lines of a draft, and turns those of an edit into a charge and a credit. */
 
 import { omitUndefined } from '../../util/id-schemas.ts'
-import type { OrderId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
 import type { AppliedDiscount } from '../discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orders/ledger/ledger.ts'
+import type { HeldLine } from '../orders/ledger/shared-code.ts'
 import type { OrderItems, OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { hasParcel, planFulfillment } from '../orders/shipments/fulfillment.ts'
@@ -35,8 +35,8 @@ export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem
   /** Whether an edit only adds to its order's lines, and takes the units that go off by `credit`. */
   readonly keepsLines: boolean
   readonly credit: Credit | undefined
-  /** See `divideDiscount`. */
-  readonly passedOn: ReadonlyMap<OrderId, Credit>
+  /** The other lines that share the code, with their new shares. */
+  readonly beside: readonly HeldLine[]
 }
 
 /** Returns the order that a draft edits, or null. */
@@ -198,15 +198,16 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   const prices = rated.lines.map(
     ({ amount, quantity, rate }, index) => parts[index]!.unitPrice ?? convert(amount / quantity, rate),
   )
-  const amounts = parts.map(({ quantity }, index) => quantity * prices[index]!)
-  const { shares, passedOn } = divideDiscount(tables, subject, parts, amounts, rated.discountCode)
-  const lines = parts.map((part, index) => {
+  const priced = parts.map((part, index) => {
     const { variant, quantity, origin, staying } = part
     const isTaxedAnew =
       !findContinued(subject, part) || (isMoved && staying === 0 && tables.variants.get(variant) !== null)
     const { rate } = isTaxedAnew ? rated.lines[index]! : totals.lines[origin]!
-    const amount = amounts[index]!
-    const reduction = Math.min(amount, part.reduction)
+    const amount = quantity * prices[index]!
+    return { ...part, amount, rate, reduction: Math.min(amount, part.reduction) }
+  })
+  const { shares, beside } = divideDiscount(tables, subject, priced, { ...rated, ...totals })
+  const lines = priced.map(({ quantity, amount, rate, reduction }, index) => {
     return {
       quantity,
       amount,
@@ -233,7 +234,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   }
   return {
     parts,
-    passedOn,
+    beside,
     shippingOptions: offered.shippingOptions,
     shippingProblem: isShippingKept ? null : offered.shippingProblem,
     lines: describeLines(tables, subject, parts, prices),
@@ -315,40 +316,19 @@ export function priceDraft(
   return { ...rest, items, targets: [...rest.lines.keys()], keepsLines: false, credit: undefined }
 }
 
-/**
- * Returns the totals of an exchange, so that it costs what an edit of its order would. It takes over the
- * earlier refunds that have shortened the `credit` for its return, and the rounding of that order's tax.
- */
-export function alignExchange(order: OrderRecord, credit: Credit, totals: Totals): Totals {
-  const sumGoods = (lines: Totals['lines']): Totals => restate(totals, { lines, shipping: [] })
+/** Returns the quote of an exchange, less the earlier refunds that have shortened the `credit` for its return. */
+export function deductShortfall(totals: Quote, credit: Credit): Quote {
+  const goods = restate(totals, { lines: totals.lines, shipping: [] })
   const values = totals.lines.map(({ amount, discount }) => amount - discount)
   const shortfall = Math.max(0, -sumGross(credit.unassigned ?? []))
-  const shares = allocate(
-    Math.min(sum(values), scale(shortfall, sum(values), sumGoods(totals.lines).total)),
-    values,
-  )
+  const shares = allocate(Math.min(sum(values), scale(shortfall, sum(values), goods.total)), values)
   const lines = totals.lines.map((line, index) => {
     const share = shares[index]!
     return share === 0
       ? line
       : { ...line, discount: line.discount + share, reduction: (line.reduction ?? 0) + share }
   })
-  const first = { ...getQuote(order), pricesIncludeTax: totals.pricesIncludeTax }
-  const charges = totals.lines.map((one, index) => ({ ...one, line: first.lines.length + index }))
-  const edited = addCharge(first, [...listCredits(order), credit], {
-    lines: charges,
-    shipping: [],
-    taxes: totals.taxes,
-  })
-  const cost = edited.total - first.total - shortfall
-  const goods = sumGoods(lines)
-  const amount = cost - goods.total
-  const [most] = goods.taxes.toSorted((one, other) => other.tax - one.tax)
-  const isRounding = amount !== 0 && (Math.abs(amount) === 1 || cost === credit.total)
-  const rounding = isRounding &&
-    most !== undefined &&
-    most.tax >= Math.abs(amount) && { taxRounding: { rate: most.rate, amount } }
-  return restate({ ...totals, ...rounding }, { lines, shipping: totals.shipping })
+  return { ...totals, ...restate(totals, { lines, shipping: totals.shipping }) }
 }
 
 /** Returns items as an order stores them: without a quote if that says nothing but the sum of the lines. */

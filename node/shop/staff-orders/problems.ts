@@ -1,32 +1,58 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
+import { sumByVariant } from '../../../crdt/lines.ts'
 import { nested, withValues, type Message } from '../../util/message.ts'
+import { getCurrent, type CurrentItems } from '../orders/ledger/current.ts'
 import { hasHold, isInReview } from '../orders/ledger/holds.ts'
-import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger/ledger.ts'
-import { changesMax } from '../orders/ledger/state-machine.ts'
+import {
+  countReturnable,
+  getRemainder,
+  isOpenStatus,
+  isSale,
+  isUnpaid,
+  isStaffEdit,
+} from '../orders/ledger/ledger.ts'
+import { changesMax, getOrderAtRevision } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { PaymentMethod } from '../orders/payment-methods.ts'
 import { hasParcel, needsDelivery } from '../orders/shipments/fulfillment.ts'
 import { listShipments } from '../orders/shipments/shipments.ts'
 import { sum } from '../quotes/rounding.ts'
 
-/** The most edits of an order. Each keeps the earlier lines in its history. */
-const editsMax = 10
 /** The longest history that can grow by an edit, in characters of JSON. */
 const historyLengthMax = 1_000_000
 
 /** Returns why an order can't be edited, or null. */
 export function findEditProblem(order: OrderRecord): Message | null {
-  const { status, history, holds } = order
+  const { status, holds } = order
   if (!isOpenStatus(status))
     return withValues("an order that is {status} can't be edited", { status: nested(status) })
   if (isInReview(order) || hasHold(order, 'disputed'))
     return withValues('the order is on hold: {hold}', { hold: holds!.map(nested) })
+  return null
+}
+
+function findSizeProblem(history: OrderRecord['history']): Message | null {
   if (history.length >= changesMax)
     return withValues('an order has at most {count} changes', { count: changesMax })
-  if (JSON.stringify(history).length > historyLengthMax) return 'the order is too large for another edit'
-  const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax
-  return isFull ? withValues('an order has at most {count} edits', { count: editsMax }) : null
+  return JSON.stringify(history).length > historyLengthMax ? 'the order is too large for another edit' : null
+}
+
+/**
+ * Returns why an order's history is too long for an edit to these items, or null. The last edit within the
+ * limits can still be undone.
+ */
+export function findEditLimit(order: OrderRecord, wanted: CurrentItems): Message | null {
+  const problem = findSizeProblem(order.history)
+  const last = order.history.findLastIndex(isStaffEdit)
+  if (problem === null || last < 0) return problem
+  const before = getOrderAtRevision(order, last)
+  const describe = ({ lines }: CurrentItems): string =>
+    sumByVariant(lines)
+      .map(({ variant, quantity }) => `${quantity} ${variant}`)
+      .sort()
+      .join()
+  return describe(wanted) === describe(getCurrent(before)) ? findSizeProblem(before.history) : problem
 }
 
 /**

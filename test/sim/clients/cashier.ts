@@ -227,12 +227,10 @@ export class Cashier {
       ...this.#disputes.map(({ id }) => id),
     ])
     for (const { id, history } of orders.values())
-      for (const { status, reference, exchange, credit } of history)
+      for (const { status, reference, exchange } of history)
         if (
           ['paid', 'refunded', 'credited'].includes(status) &&
           exchange === undefined &&
-          // An edit or an exchange of a related order can pass on a part of the code's amount.
-          !(credit?.discountFrom !== undefined && orders.has(credit.discountFrom)) &&
           !references.has(reference)
         )
           this.#cluster.violation(`P2: ${id} is ${status} without a request`)

@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
-import { getCurrent, getOrdered } from '../../../../node/shop/orders/ledger/current.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { getDeadline, isByStaff, isUnpaid } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrdered } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   hasParcel,
@@ -309,7 +310,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
   const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
-  const { lines } = getOrdered(order)
+  const { lines } = getCurrent({ ...getOrdered(order), lineMetadata: order.lineMetadata })
   const add = async (line: (typeof lines)[number]): Promise<boolean> => {
     const { variant, quantity, metadata } = line
     const change = { kind: 'add', variant, metadata, quantity: Math.min(quantity, quantityMax) } as const

@@ -9,7 +9,7 @@ import type { LogIndex, OrderId, UserId } from '../../../util/ids.ts'
 import { withValues } from '../../../util/message.ts'
 import { listExchanges, listRelated, planOffsets, sumHeld, withVersions } from '../ledger/exchanges.ts'
 import { isInReview, withHold } from '../ledger/holds.ts'
-import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
+import { issueDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
@@ -20,6 +20,7 @@ import {
   isSale,
 } from '../ledger/ledger.ts'
 import { findByReference } from '../ledger/references.ts'
+import { repriceRestored } from '../ledger/repricing.ts'
 import {
   getOrderAtRevision,
   isRetryOf,
@@ -27,6 +28,8 @@ import {
   toErrorData,
   withHistory,
   type Rejection,
+  pickItems,
+  withItems,
 } from '../ledger/state-machine.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -37,16 +40,15 @@ import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.t
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
 import {
   billExchange,
-  checkCodeAmount,
   checkCreditVoid,
-  planFurtherVoids,
   restoreCredited,
   toVoided,
   type CreditVoid,
+  planReturnVoid,
 } from './credit-voids.ts'
 import type { Plan, TransitionBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
-import { reissueIfPaid } from './reissue.ts'
+import { reissueIfPaid, checkRepricing, findReissueProblem, reissueInvoice } from './reissue.ts'
 import { checkCustomer, checkReopening, reopen, restartDeadline } from './reopening.ts'
 
 /** The result of a command that changes an order. */
@@ -158,7 +160,7 @@ export function settleExchanges(
   expected: readonly OrderRecord[] = [],
 ): void {
   if (order.exchangeFor === undefined && listExchanges(order).length === 0) return
-  const read = (id: OrderId): OrderRecord => tables.orders.get(id)!
+  const { read } = tables.orders
   const append = (id: OrderId, amount: number, other: OrderId): void => {
     const before = read(id)
     const entry: HistoryEntry = {
@@ -172,10 +174,44 @@ export function settleExchanges(
   }
   const readExpected = withVersions(read, expected)
   for (const { exchange, amount } of planOffsets(readExpected, readExpected(order.id))) {
-    const first = read(exchange).exchangeFor!.order
+    const first = tables.orders.get(exchange)?.exchangeFor!.order
+    // An exchange that is about to be created gets its offset with its return.
+    if (first === undefined) continue
     append(first, -amount, exchange)
     append(exchange, amount, first)
   }
+}
+
+/** Returns an order with its prices among the `repriced` ones, if it is there, and the entry that says so. */
+export function withRepricing(
+  order: OrderRecord,
+  repriced: readonly OrderRecord[],
+  atMs: number,
+): OrderRecord {
+  const priced = repriced.find(({ id }) => id === order.id)
+  if (priced === undefined) return order
+  const entry = { status: 'edited', at: formatInstant(atMs), by: 'system', keepsLines: true } as const
+  const history = [...order.history, { ...entry, previous: pickItems(order) }]
+  return withHistory(withItems(order, pickItems(priced)), history)
+}
+
+/**
+ * Moves the offsets ahead of a change, and stores the other orders that it reprices. Every invoice and e-mail
+ * then asks for the right amount.
+ * @param expected The orders that the caller is about to store.
+ */
+export function settleAhead(
+  tables: OrderRows,
+  expected: readonly OrderRecord[],
+  repriced: readonly OrderRecord[],
+  position: EntryPosition,
+): void {
+  const { read } = tables.orders
+  const others = repriced.filter(({ id }) => expected.every((order) => order.id !== id))
+  const reprice = ({ id }: OrderRecord): OrderRecord => withRepricing(read(id), repriced, position.atMs)
+  settleExchanges(tables, expected[0]!, position, [...expected, ...others.map(reprice)])
+  for (const order of others)
+    storeChange(tables, read(order.id), reissueInvoice(tables, reprice(order), position), position)
 }
 
 /**
@@ -295,7 +331,7 @@ function checkHeld(
   { amount = 0 }: Plan,
 ): Rejection | null {
   if (to !== 'refunded' && to !== 'payment-voided') return null
-  const related = listRelated((id) => tables.orders.get(id)!, order)
+  const related = listRelated(tables.orders.read, order)
   const max = Math.max(0, sumHeld(related))
   if (related.length === 1 || amount <= max) return null
   return {
@@ -305,15 +341,6 @@ function checkHeld(
     path: 'amount',
     max,
   }
-}
-
-/** Returns an order with the entry that undoes its cancellation. */
-function toReopened(
-  { isDeleted: _isDeleted, ...order }: OrderRecord,
-  change: TransitionBody,
-  atMs: number,
-): OrderRecord {
-  return withHistory(order, [...order.history, createEntry('reopened', change, atMs)])
 }
 
 /** Returns whether a change records a parcel that has left for a canceled order, which it reopens. */
@@ -327,37 +354,59 @@ function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
   return voids !== undefined && history[voids]!.credit !== undefined
 }
 
-/** Returns why the rest of the shop does not allow a planned transition and its further voids, or null. */
-function checkTransition(
+/**
+ * Checks a change that may give an order items back: a `reopened` order, or the void of a credit. Returns the
+ * orders that it reprices, and the void that `follows` the cancellation of an exchange.
+ */
+function planRestoring(
   tables: OrderRows,
   order: OrderRecord,
   change: TransitionBody,
   plan: Plan,
-  further: readonly CreditVoid[],
-): Rejection | null {
-  const { to, ignoreLimits = false } = change
-  const voids = voidsCredit(order, plan) ? [{ order, plan }, ...further] : further
-  if (to !== 'reopened' && voids.length === 0) return checkHeld(tables, order, change, plan)
-  const versions = voids.map(toVoided)
+): Rejection | { repriced: OrderRecord[]; follows?: CreditVoid | undefined } {
+  const { to, ignoreLimits } = change
+  const voiding = plan.voidsReturn
+    ? planReturnVoid(tables, order)
+    : voidsCredit(order, plan)
+      ? { order, plan }
+      : null
+  if (voiding !== null && 'problem' in voiding) return voiding
+  if (voiding === null && to !== 'reopened') return { repriced: [] }
+  const versions = voiding === null ? [] : [toVoided(voiding)]
   if (to === 'reopened' || to === 'cancelled')
     versions.push(withHistory(order, [...order.history, createEntry(to, change, 0)]))
+  const repriced = repriceRestored(tables.orders.read, versions)
   const rejection =
-    to === 'reopened'
+    voiding === null
       ? checkReopening(tables, order, versions[0]!, ignoreLimits)
-      : voids.map((one) => checkCreditVoid(tables, one, ignoreLimits)).find(Boolean)
-  return rejection ?? checkCodeAmount(tables, versions)
+      : checkCreditVoid(tables, voiding, ignoreLimits)
+  return rejection ?? checkRepricing(tables, repriced) ?? { repriced, follows: plan.voidsReturn && voiding! }
 }
 
-/** Moves the offsets ahead of a change, so that its invoice and its e-mail ask for the right amount. */
-function settleAhead(
+/** Settles the related orders ahead of an entry. Returns its order `before` and `after` it. */
+function prepareEntry(
   tables: OrderRows,
   id: OrderId,
   entry: HistoryEntry,
+  repriced: readonly OrderRecord[],
   position: EntryPosition,
-): OrderRecord {
-  const order = tables.orders.get(id)!
-  settleExchanges(tables, order, position, [withHistory(order, [...order.history, entry])])
-  return tables.orders.get(id)!
+) {
+  const append = (): OrderRecord => {
+    const order = withRepricing(tables.orders.read(id), repriced, position.atMs)
+    return withHistory(order, [...order.history, entry])
+  }
+  settleAhead(tables, [append()], repriced, position)
+  return { before: tables.orders.read(id), after: append() }
+}
+
+/** Reopens an order whose parcel has left. That is never refused, so an invoice that must stay does. */
+function reopenToShip(tables: OrderRows, reopened: OrderRecord, position: EntryPosition): OrderRecord {
+  const repriced = repriceRestored(tables.orders.read, [reopened]).filter(
+    (order) => order.id === reopened.id || findReissueProblem(tables, order) === null,
+  )
+  const { before, after } = prepareEntry(tables, reopened.id, reopened.history.at(-1)!, repriced, position)
+  const { isDeleted: _isDeleted, ...listed } = after
+  return recordChange(tables, before, reopen(tables, before, listed), position)
 }
 
 /** Appends the entry of a planned transition, and stores what belongs to its kind. */
@@ -366,6 +415,7 @@ function commitTransition(
   order: OrderRecord,
   change: TransitionBody,
   plan: Plan,
+  repriced: readonly OrderRecord[],
   position: EntryPosition,
 ): Changed {
   const { to, reference, restock } = change
@@ -376,8 +426,10 @@ function commitTransition(
     ...omitUndefined({ reference, restock }),
     ...plan,
   }
-  const before = to === 'voided' || to === 'reopened' ? settleAhead(tables, order.id, entry, position) : order
-  let after = withHistory(before, [...before.history, entry])
+  let { before, after } =
+    to === 'reopened' || plan.voids !== undefined
+      ? prepareEntry(tables, order.id, entry, repriced, position)
+      : { before: order, after: withHistory(order, [...order.history, entry]) }
   // No tracking is stored for an erased account, nor for a closed order that an erasure left without a
   // contact.
   const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
@@ -405,19 +457,22 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
   if (revision !== undefined && revision !== before.history.length)
     return failed('precondition-failed', 'the order has changed since', { status: before.status })
-  const reopened = reopensToShip(tables, change, before) ? toReopened(before, change, position.atMs) : null
+  const reopened = reopensToShip(tables, change, before)
+    ? withHistory(before, [...before.history, createEntry('reopened', change, position.atMs)])
+    : null
   const plan = planTransition(change, reopened ?? before)
   if ('problem' in plan) return reject(plan, before)
   if (user !== undefined && needsConsentToCancel(before))
     return requestCancellation(tables, before, position.index)
-  const further = planFurtherVoids(tables, before, plan)
-  if ('problem' in further) return reject(further, before)
-  const rejection = checkTransition(tables, before, change, plan, further)
-  if (rejection !== null) return reject(rejection, before)
-  const current = reopened && recordChange(tables, before, reopen(tables, before, reopened), position)
-  const outcome = commitTransition(tables, current ?? before, change, plan, position)
-  for (const { order, plan: voiding } of further)
-    commitTransition(tables, order, { order: order.id, to: 'voided', by: change.by }, voiding, position)
+  const restoring = checkHeld(tables, before, change, plan) ?? planRestoring(tables, before, change, plan)
+  if ('problem' in restoring) return reject(restoring, before)
+  const { repriced, follows } = restoring
+  const current = reopened === null ? before : reopenToShip(tables, reopened, position)
+  const outcome = commitTransition(tables, current, change, plan, repriced, position)
+  if (follows !== undefined) {
+    const voiding = { order: follows.order.id, to: 'voided', by: change.by } as const
+    commitTransition(tables, follows.order, voiding, follows.plan, repriced, position)
+  }
   const { exchange } = before.history[plan.voids ?? -1] ?? {}
   if (exchange !== undefined) billExchange(tables, exchange.order, position)
   return outcome
@@ -430,52 +485,4 @@ export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosit
   const entry = { status: 'cancelled', at: formatInstant(position.atMs), by: 'system' } as const
   const { effect } = appendEntry(tables, before, entry, position)
   return succeeded(true, effect)
-}
-
-/**
- * Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers
- * of it and its credit notes.
- */
-export function applyInvoice(
-  tables: OrderRows,
-  id: OrderId,
-  shopName: string,
-  { index, atMs }: EntryPosition,
-): ApplyOutcome<string[]> {
-  const order = tables.orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
-  if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
-  const seller = tables.pricing.settings().value.seller ?? {
-    name: shopName,
-    address: '',
-    taxId: '',
-    note: tables.invoices.letterhead().footer,
-  }
-  if (listDocuments(tables, order).length === 0) {
-    if (tables.calendar().isDoubted)
-      return failed('conflict', 'invoices are on hold, because the servers’ clocks have jumped')
-    const { withheldDocuments, ...released } = order
-    const rest = withInvoicedRevision(tables, released)
-    if (withheldDocuments !== undefined || rest !== released) tables.orders.rewrite(rest, index)
-    issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
-    completeErasure(tables, rest, index)
-  }
-  return succeeded(listDocuments(tables, order))
-}
-
-/**
- * Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or
- * must still wait.
- */
-export function applyHeldInvoice(
-  tables: OrderRows,
-  id: OrderId,
-  { index, atMs }: EntryPosition,
-): ApplyOutcome<boolean> {
-  if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
-  const order = tables.orders.get(id)!
-  const { seller } = tables.pricing.settings().value
-  issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
-  completeErasure(tables, order, index)
-  return succeeded(true)
 }

@@ -3,11 +3,9 @@
 import type { EntryPosition } from '../../../core/log/commands.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { OrderId } from '../../../util/ids.ts'
-import { withValues } from '../../../util/message.ts'
-import { listExchanges, listRelated, withVersions } from '../ledger/exchanges.ts'
+import { listExchanges } from '../ledger/exchanges.ts'
 import { countDocuments, listDocuments } from '../ledger/invoicing.ts'
-import { isOpenStatus, isSale, isUnpaid, omitVoided } from '../ledger/ledger.ts'
-import { findExceededCode } from '../ledger/shared-code.ts'
+import { isOpenStatus, isSale, isUnpaid, getAmountDue } from '../ledger/ledger.ts'
 import { withHistory, type Rejection } from '../ledger/state-machine.ts'
 import { planEntryVoid } from '../ledger/voids.ts'
 import type { OrderRecord } from '../order.ts'
@@ -32,50 +30,20 @@ export function checkCreditVoid(
 ): Rejection | null {
   const before = planned.order
   const after = toVoided(planned)
-  const [invoice] = listDocuments(tables, before)
-  const problem = invoice === undefined ? null : findReissueProblem(tables, after, invoice)
+  const problem = findReissueProblem(tables, after)
   if (problem !== null) return { problem }
   if (!isOpenStatus(after.status)) return null
   const rejection = isOpenStatus(before.status) ? null : checkCustomer(tables, before)
   return rejection ?? (ignoreLimits ? null : checkLimits(tables, before, after))
 }
 
-/**
- * Plans the voids that go with a change which takes back the return of an exchange: that return, unless the
- * change voids it itself, and the parts of the code that the exchange has passed on to other orders.
- */
-export function planFurtherVoids(
-  tables: OrderRows,
-  changed: OrderRecord,
-  { voids = -1, voidsReturn }: Plan,
-): CreditVoid[] | Rejection {
-  const id = voidsReturn ? changed.id : changed.history[voids]?.exchange?.order
-  if (id === undefined) return []
-  const planned: CreditVoid[] = []
-  for (const order of listRelated((one) => tables.orders.get(one)!, changed)) {
-    const index = omitVoided(order.history).findIndex(
-      ({ credit, exchange }) => credit !== undefined && (exchange?.order ?? credit.discountFrom) === id,
-    )
-    if (index < 0 || order.id === changed.id) continue
-    const plan = planEntryVoid(index, order)
-    if (!('problem' in plan)) planned.push({ order, plan })
-    else if (order.id === changed.exchangeFor?.order && voidsReturn) return plan
-  }
-  return planned
-}
-
-/** Returns why an order's code does not allow these versions of it and its exchanges, or null. */
-export function checkCodeAmount({ orders }: OrderRows, versions: readonly OrderRecord[]): Rejection | null {
-  const read = (id: OrderId): OrderRecord => orders.get(id)!
-  const after = withVersions(read, versions)
-  const code = versions.map((order) => findExceededCode(read, after, order)).find(Boolean)?.code
-  if (code === undefined) return null
-  return {
-    problem: withValues(
-      'the code {code} would give more than its amount; create a new order for these items instead',
-      { code },
-    ),
-  }
+/** Plans the void of the return for which an exchange was made, unless that is voided already. */
+export function planReturnVoid({ orders }: OrderRows, exchange: OrderRecord): CreditVoid | Rejection | null {
+  const order = orders.read(exchange.exchangeFor!.order)
+  const { entry, isVoided } = listExchanges(order).find((one) => one.order === exchange.id)!
+  if (isVoided) return null
+  const plan = planEntryVoid(entry, order)
+  return 'problem' in plan ? plan : { order, plan }
 }
 
 /** Returns an order whose credit was just voided, with documents that no longer count it. */
@@ -96,9 +64,8 @@ export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosi
   const order = tables.orders.get(id)!
   for (const next of listExchanges(order)) if (!next.isVoided) billExchange(tables, next.order, position)
   if (!isUnpaid(order)) return
-  // Its invoice says that it is paid.
   const [invoice] = listDocuments(tables, order)
-  if (invoice !== undefined && findReissueProblem(tables, order, invoice) === null)
-    reissueInvoice(tables, order, position)
+  const isOutdated = invoice !== undefined && tables.invoices.get(invoice)!.amountDue !== getAmountDue(order)
+  if (isOutdated && findReissueProblem(tables, order) === null) reissueInvoice(tables, order, position)
   if (order.holds === undefined) tables.orders.appendEvent(order, 'payment-requested')
 }

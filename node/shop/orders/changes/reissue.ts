@@ -9,14 +9,20 @@ import { computeReversal } from '../../invoices/reversal.ts'
 import { isInReview } from '../ledger/holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
 import { isSale } from '../ledger/ledger.ts'
+import type { Rejection } from '../ledger/state-machine.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 
-/** An order with this many documents gets no new invoice. */
-const documentsMax = 100
+/** An order with this many documents gets no new invoice. It is enough for two with every change. */
+const documentsMax = 250
 
-/** Returns why an order's invoice can't be issued anew now, or null. */
-export function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): Message | null {
+/** Returns why an order's invoice, if it has one, can't be issued anew now, or null. */
+export function findReissueProblem(
+  tables: OrderRows,
+  order: OrderRecord,
+  number = listDocuments(tables, order)[0],
+): Message | null {
+  if (number === undefined) return null
   if (!isSale(order.status))
     return withValues('an order that is {status} gets no new invoice', { status: nested(order.status) })
   if (tables.invoices.get(number)!.erasure !== undefined) return 'the customer was erased'
@@ -29,9 +35,15 @@ export function findReissueProblem(tables: OrderRows, order: OrderRecord, number
     : null
 }
 
+/** Returns why one of these orders can't have new prices now, or null. */
+export function checkRepricing(tables: OrderRows, repriced: readonly OrderRecord[]): Rejection | null {
+  const problem = repriced.map((order) => findReissueProblem(tables, order)).find(Boolean)
+  return problem ? { problem } : null
+}
+
 /**
  * Credits what is left of an order's invoice, and issues one new invoice, from the order and the settings
- * as they are now. Stores and returns the order.
+ * as they are now. Stores and returns the order. Without an invoice, it does nothing.
  */
 export function reissueInvoice(
   tables: OrderRows,
@@ -42,17 +54,11 @@ export function reissueInvoice(
   const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
-  const {
-    number,
-    payment: _payment,
-    due: _due,
-    replaces: _replaces,
-    amountPaid: _paid,
-    ...content
-  } = invoice!
+  if (invoice === undefined) return order
+  const { number, payment: _payment, due: _due, replaces: _replaces, amountPaid: _paid, ...content } = invoice
   invoices.issue({
     ...content,
-    ...computeReversal(invoice!, creditNotes),
+    ...computeReversal(invoice, creditNotes),
     kind: 'credit-note',
     corrects: number,
     isReversal: true,

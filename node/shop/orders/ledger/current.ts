@@ -26,7 +26,7 @@ function sumReductions({ lines }: Totals, credits: readonly Credit[]): number[] 
   for (const credit of credits)
     for (const { line, quantity, amount } of credit.lines) {
       const { units, reduction } = left[line]!
-      const added = quantity === 0 && credit.discountFrom === undefined ? amount : 0
+      const added = quantity === 0 ? amount : 0
       left[line] = { units: units - quantity, reduction: scale(reduction, units - quantity, units) + added }
     }
   return left.map(({ reduction }) => reduction)
@@ -73,8 +73,7 @@ export function getCurrent(order: Items & Pick<OrderRecord, 'history'>): Current
   return deductCredits(order, listStoredCredits(order))
 }
 
-/** Returns an order's items as it was placed or last edited, and so with those that were credited since. */
-export function getOrdered(order: OrderRecord): CurrentItems {
-  const revision = order.history.findLastIndex(({ status }) => status === 'edited') + 1
-  return deductCredits(order, listStoredCredits(order, revision))
+/** Returns an order with a credit that is only planned, to compute what it would leave. */
+export function withCredit(order: OrderRecord, credit: Credit | undefined): OrderRecord {
+  return { ...order, history: [...order.history, { status: 'credited', at: '', by: 'admin', credit }] }
 }

@@ -7,6 +7,7 @@
 import type { OrderId } from '../../../util/ids.ts'
 import type { OrderRecord } from '../order.ts'
 import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset } from './ledger.ts'
+import { getOrdered } from './state-machine.ts'
 
 /** The most orders that share a balance. */
 export const relatedOrdersMax = 50
@@ -34,12 +35,13 @@ export function withVersions(read: ReadOrder, versions: readonly OrderRecord[]):
   return (id) => versions.findLast((order) => order.id === id) ?? read(id)
 }
 
-function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
+/** Returns the order with which a chain of exchanges began. */
+export function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
   return order.exchangeFor === undefined ? order : findFirst(read, read(order.exchangeFor.order))
 }
 
 /** Returns an order with its exchanges, and theirs. */
-function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
+export function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
   return [order, ...listExchanges(order).flatMap((one) => listWithExchanges(read, read(one.order)))]
 }
 
@@ -65,16 +67,21 @@ export function sumHeld(orders: readonly OrderRecord[]): number {
  */
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []
-  /** Returns an order's balance after the offsets of its exchanges, but without its own. */
-  const settle = (order: OrderRecord, followsVoid = false): number => {
+  /**
+   * Returns an order's balance after the offsets of its exchanges, but without its own. `returned` is the value
+   * of what came back for it, and `offered` is the most that its own offset can be.
+   */
+  const settle = (order: OrderRecord, returned = 0, offered = 0): number => {
     const { paid, refunded, credited } = getExpectedCash(order)
-    // After a voided return, the debt goes to the order that has the items.
-    const awaited = followsVoid ? 0 : Math.max(0, getEditedTotal(order) - paid)
+    // What a repricing adds was never asked for here, so it is due with the exchange that caused it.
+    const asked = Math.min(getEditedTotal(order), getEditedTotal(getOrdered(order)))
+    const awaited = Math.max(0, asked - returned - paid)
     let balance = order.total - credited - paid + refunded
     for (const { order: id, value, isVoided } of listExchanges(order)) {
       const exchange = read(id)
-      const due = settle(exchange, followsVoid || isVoided)
-      const available = Math.max(0, -balance, Math.min(value, awaited - balance))
+      const available = Math.max(0, offered - balance, Math.min(value, awaited + offered - balance))
+      // After a voided return, the debt goes to the order that has the items.
+      const due = settle(exchange, isVoided ? Infinity : value, available)
       const offset = due >= 0 ? Math.min(due, available) : -Math.min(-due, Math.max(0, balance))
       balance += offset
       if (offset !== sumOffset(exchange)) changes.push({ exchange: id, amount: offset - sumOffset(exchange) })

@@ -95,6 +95,11 @@ export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): H
   return omitVoided(history).slice(findFirstCurrent(history))
 }
 
+/** Returns whether staff have edited the items. An edit by `system` only reprices them (`repricing.ts`). */
+export function isStaffEdit({ status, by }: HistoryEntry): boolean {
+  return status === 'edited' && by !== 'system'
+}
+
 function replacesLines({ status, keepsLines }: HistoryEntry): boolean {
   return status === 'edited' && keepsLines !== true
 }

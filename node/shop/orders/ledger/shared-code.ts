@@ -1,12 +1,13 @@
 /** An order shares its code with those of its exchanges that have none of their own. */
 
-import type { AppliedDiscount } from '../../discounts/discount.ts'
-import { scale, sum } from '../../quotes/rounding.ts'
+import type { OrderId } from '../../../util/ids.ts'
+import { scale, sum, allocate } from '../../quotes/rounding.ts'
+import { computeDiscount, getAdjustment, type Reduction } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
-import { getCurrent, getOrdered, type CurrentItems } from './current.ts'
-import { listExchanges, listRelated, type ReadOrder } from './exchanges.ts'
+import { getCurrent } from './current.ts'
+import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
 import { isSale, omitVoided } from './ledger.ts'
-import { getOrderAtRevision } from './state-machine.ts'
+import { getOrderAtRevision, getOrdered } from './state-machine.ts'
 
 /** Returns the order whose code, if it has one, applies to this order. */
 export function findCodeOwner(read: ReadOrder, order: OrderRecord): OrderRecord {
@@ -20,18 +21,35 @@ export function listSharing(read: ReadOrder, order: OrderRecord): OrderRecord[] 
   return listRelated(read, order).filter((one) => isSale(one.status) && findCodeOwner(read, one).id === id)
 }
 
-/**
- * Returns the lines that the code covers, each with its `amount` before the code, what the code has `given`,
- * and the `value` that is left.
- */
-export function listCovered({ lines, quote }: CurrentItems) {
+/** Units that a code covers, with their `amount` before it, and what it has `given` and can give at `max`. */
+export type Covered = {
+  readonly quantity: number
+  readonly rate: string
+  readonly amount: number
+  readonly given: number
+  readonly max: number
+}
+/** A covered line of an order. */
+export type HeldLine = Covered & { readonly order: OrderId; readonly line: number }
+
+/** Returns what a code has given on these lines. */
+export const sumGiven = (lines: readonly Covered[]): number => sum(lines.map(({ given }) => given))
+const sumAmounts = (lines: readonly Covered[]): number => sum(lines.map(({ amount }) => amount))
+const sumUnits = (lines: readonly Covered[]): number => sum(lines.map(({ quantity }) => quantity))
+
+/** Returns the current lines of an order that its code covers. */
+export function listHeld(order: OrderRecord): HeldLine[] {
+  const { lines, quote } = getCurrent(order)
   const code = quote.discountCode ?? quote.inheritedCode
+  // After a credit that names nothing, too little may be owed at a rate for a larger share.
+  const needed = code?.value.type === 'amount' && getAdjustment(quote) < 0 ? code.value.amount : -Infinity
   return lines.flatMap(({ line, variant, quantity }, index) => {
-    const { amount, discount, reduction = 0 } = quote.lines[index]!
+    const { amount, discount, reduction = 0, rate } = quote.lines[index]!
     const given = discount - reduction
+    const max = quote.taxes.some((one) => one.rate === rate && one.net <= needed) ? given : amount - reduction
     // An exchange of 1.0.0-rc.2 has its part of the discount, but does not name the code.
     const isCovered = code === undefined ? given > 0 : code.excluded?.includes(variant) !== true
-    return isCovered ? { line, quantity, amount, given, value: amount - discount } : []
+    return isCovered ? { order: order.id, line, quantity, rate, amount, given, max } : []
   })
 }
 
@@ -46,44 +64,111 @@ function listRefunds({ history }: OrderRecord): number[] {
  * Returns the part of a code's amount that has gone with refunded units, if the customer ends up with `units`
  * covered ones. Refund one of two shirts with $30 off: $15 is gone, until there are two items again.
  */
-export function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): number {
+function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): number {
   const owner = findCodeOwner(read, order)
   const related = listRelated(read, order).filter((one) => findCodeOwner(read, one).id === owner.id)
   const gone = { quantity: 0, given: 0 }
   const count = (version: OrderRecord, sign: number): void => {
-    for (const { quantity, given } of listCovered(getCurrent(version))) {
+    for (const { quantity, given } of listHeld(version)) {
       gone.quantity += sign * quantity
       gone.given += sign * given
     }
   }
-  let ordered: CurrentItems | undefined
+  let ordered: OrderRecord | undefined
   for (const one of related)
     for (const index of listRefunds(one)) {
       const before = getOrderAtRevision(one, index)
       if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
-      if (one.id === owner.id) ordered ??= getOrdered(before)
+      if (one.id === owner.id) ordered ??= before
       count(before, 1)
       count(getOrderAtRevision(one, index + 1), -1)
     }
   // A canceled exchange whose return stands is a refund too.
   const standing = related.flatMap(listExchanges).flatMap((one) => (one.isVoided ? [] : one.order))
   for (const one of related) if (!isSale(one.status) && standing.includes(one.id)) count(one, 1)
-  const orderedUnits = sum(listCovered(ordered ?? getOrdered(owner)).map(({ quantity }) => quantity))
+  const orderedUnits = sumUnits(listHeld(getOrdered(ordered ?? owner)))
   const missing = Math.min(gone.quantity, orderedUnits - units)
   return missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity) : 0
 }
 
-/** Returns the code of an order if a change from `before` to `after` lets it give more than its amount. */
-export function findExceededCode(
-  before: ReadOrder,
-  after: ReadOrder,
-  { id }: OrderRecord,
-): AppliedDiscount | null {
-  const code = findCodeOwner(before, before(id)).quote?.discountCode
-  if (code?.value.type !== 'amount') return null
-  const sumGiven = (read: ReadOrder): number => {
-    const covered = listSharing(read, read(id)).flatMap((order) => listCovered(getCurrent(order)))
-    return sum(covered.map(({ given }) => given))
+/**
+ * Returns what a code gives once its customer has the lines `after` instead of those `before`.
+ * @param holder An order that has the code already, if there is one.
+ */
+export function computeCodeValue(
+  read: ReadOrder,
+  holder: OrderRecord | undefined,
+  value: Reduction,
+  before: readonly Covered[],
+  after: readonly Covered[],
+): number {
+  // A mere change of size keeps the rounding of earlier credits.
+  if (sumAmounts(after) === sumAmounts(before)) return sumGiven(before)
+  const whole = computeDiscount(sumAmounts(after), value)
+  if (holder === undefined || !('amount' in value)) return whole
+  return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
+}
+
+/** Returns the covered lines of the first of the related orders, as placed or as its last refund left them. */
+export function listAgreed(read: ReadOrder, order: OrderRecord): HeldLine[] {
+  const first = findFirst(read, order)
+  return listHeld(getOrderAtRevision(first, (listRefunds(first).at(-1) ?? 0) + 1))
+}
+
+/**
+ * Divides a discount among the tax rates of some lines, whatever their sequence and their orders. If one of
+ * the `precedents` has the same amounts, its rounding applies, so that an undone change costs no cent.
+ */
+export function divideByRate(
+  whole: number,
+  all: readonly Covered[],
+  precedents: readonly (readonly Covered[])[],
+) {
+  const pick = (lines: readonly Covered[], rate: string) => lines.filter((line) => line.rate === rate)
+  const rates = [...new Set(all.map(({ rate }) => rate))].sort()
+  const precedent = precedents.find(
+    (lines) =>
+      sumGiven(lines) === whole &&
+      sumAmounts(lines) === sumAmounts(all) &&
+      rates.every((rate) => sumAmounts(pick(lines, rate)) === sumAmounts(pick(all, rate))),
+  )
+  // A checkout rounds the share of each line. Here, units with the same price count as one line.
+  const sorted = rates.flatMap((rate) => pick(all, rate))
+  const groups = [...Map.groupBy(sorted, (line) => `${line.rate} ${line.amount / line.quantity}`).values()]
+  const shares = allocate(whole, groups.map(sumAmounts))
+  const divided = precedent ?? groups.map(([line], index) => ({ ...line!, given: shares[index]! }))
+  return rates.map((rate) => {
+    const lines = pick(all, rate)
+    return { rate, lines, share: Math.min(sumGiven(pick(divided, rate)), sum(lines.map(({ max }) => max))) }
+  })
+}
+
+/**
+ * Returns each line's share of a discount. The lines `beside` keep theirs if the `own` ones can take the rest,
+ * because a change means a new invoice.
+ * @param precedents With net prices, what a discount saves depends on its tax rate, so each rate then gets its
+ * exact part; see `divideByRate`. Null ignores the rates.
+ */
+export function divideCode(
+  whole: number,
+  own: readonly Covered[],
+  beside: readonly Covered[],
+  precedents: readonly (readonly Covered[])[] | null,
+): Map<Covered, number> {
+  const all = [...own, ...beside]
+  const shares = new Map(all.map((line) => [line, line.given]))
+  const groups = precedents === null ? [{ lines: all, share: whole }] : divideByRate(whole, all, precedents)
+  for (const { lines, share } of groups) {
+    if (sumGiven(lines) === share) continue
+    const first = lines.filter((line) => own.includes(line))
+    const rest = share - sumGiven(lines.filter((line) => !first.includes(line)))
+    const fits = rest >= 0 && rest <= sum(first.map(({ max }) => max))
+    const changing = fits ? first : lines
+    const parts = allocate(
+      Math.min(fits ? rest : share, sumAmounts(changing)),
+      changing.map(({ amount }) => amount),
+    )
+    for (const [index, line] of changing.entries()) shares.set(line, Math.min(line.max, parts[index]!))
   }
-  return sumGiven(after) > Math.max(code.value.amount, sumGiven(before)) ? code : null
+  return shares
 }

@@ -33,6 +33,7 @@ import {
   toPaymentState,
   type Ledger,
   type LedgerOrder,
+  isStaffEdit,
 } from './ledger.ts'
 import { planEntryVoid, planMoneyVoid, sumChargedBack } from './voids.ts'
 
@@ -42,6 +43,8 @@ export type { Rejection }
 
 /** The most changes per order, which stops an API client that is stuck in a loop. */
 export const changesMax = 100
+/** The limit for a change that undoes another, so that the last ones can be undone too. */
+const undoneChangesMax = changesMax + 20
 /**
  * The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none.
  */
@@ -64,6 +67,11 @@ export function withHistory(order: OrderRecord, history: History): OrderRecord {
   return withHold(changed, 'credited', isFullyCredited(changed))
 }
 
+/** Returns an order's lines and their prices. */
+export function pickItems({ lines, requiresShipping, total, quote }: OrderItems): OrderItems {
+  return { lines, total, ...omitUndefined({ requiresShipping, quote }) }
+}
+
 /** Returns the order with other lines and their prices. */
 export function withItems(
   { quote: _quote, requiresShipping: _requiresShipping, ...order }: OrderRecord,
@@ -77,6 +85,11 @@ export function getOrderAtRevision(order: OrderRecord, revision: number): OrderR
   const previous = order.history.slice(revision).find((entry) => entry.previous)?.previous
   const items = previous === undefined ? order : withItems(order, previous)
   return withHistory(omitPersonalData(items), order.history.slice(0, revision))
+}
+
+/** Returns the order as it was placed or last edited by staff, and so with the items credited since. */
+export function getOrdered(order: OrderRecord): OrderRecord {
+  return getOrderAtRevision(order, Math.max(0, order.history.findLastIndex(isStaffEdit)) + 1)
 }
 
 /** Returns whether a change names lines or shipping. */
@@ -300,9 +313,10 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
   return change.amount === undefined ? !namesGoods(change) : change.amount === paid - refunded
 }
 
-function hasRoom(change: OrderChange, order: OrderRecord): boolean {
+function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
   const isFact = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(change.to)
-  const max = isFact || change.hasLeft === true ? factsMax : changesMax
+  const isUndo = ['reopened', 'voided', 'refund-voided', 'shipment-cancelled'].includes(change.to)
+  const max = isFact || change.hasLeft === true ? factsMax : isUndo ? undoneChangesMax : changesMax
   return order.history.length < max || isWholeRefund(change, order)
 }
 
@@ -335,7 +349,7 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     }
   if (to === 'cancelled' && hasShipment(order))
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
-  if (!hasRoom(change, order))
+  if (!isWithinLimit(change, order))
     return { problem: withValues('an order has at most {count} changes', { count: changesMax }) }
   if (to === 'cancelled') return planCancellation(change, order)
   if (to === 'reopened') return planReopening(order)

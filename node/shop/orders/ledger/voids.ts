@@ -15,6 +15,7 @@ import {
   getLedger,
   isSale,
   omitVoided,
+  isStaffEdit,
 } from './ledger.ts'
 import { listVoidable } from './references.ts'
 
@@ -24,8 +25,9 @@ function isShortened({ credit }: HistoryEntry): boolean {
 }
 
 /** Returns whether a later entry would have been another one without this credit. */
-function dependsOn({ status, credit }: HistoryEntry, { lines, shipping }: Credit): boolean {
-  if (status === 'edited') return true
+function dependsOn(entry: HistoryEntry, { lines, shipping }: Credit): boolean {
+  const { credit } = entry
+  if (isStaffEdit(entry)) return true
   if (credit === undefined) return false
   const sharesLine = credit.lines.some(({ line }) => lines.some((one) => one.line === line))
   return sharesLine || (credit.shipping !== null && shipping !== null)

@@ -1,0 +1,57 @@
+/** Applies the commands that issue an order's documents. */
+
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { failed, succeeded } from '../../../core/module.ts'
+import type { OrderId } from '../../../util/ids.ts'
+import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { completeErasure } from './pending-erasure.ts'
+
+/**
+ * Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers
+ * of it and its credit notes.
+ */
+export function applyInvoice(
+  tables: OrderRows,
+  id: OrderId,
+  shopName: string,
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<string[]> {
+  const order = tables.orders.get(id)
+  if (order === null) return failed('not-found', 'no such order')
+  if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
+  const seller = tables.pricing.settings().value.seller ?? {
+    name: shopName,
+    address: '',
+    taxId: '',
+    note: tables.invoices.letterhead().footer,
+  }
+  if (listDocuments(tables, order).length === 0) {
+    if (tables.calendar().isDoubted)
+      return failed('conflict', 'invoices are on hold, because the servers’ clocks have jumped')
+    const { withheldDocuments, ...released } = order
+    const rest = withInvoicedRevision(tables, released)
+    if (withheldDocuments !== undefined || rest !== released) tables.orders.rewrite(rest, index)
+    issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
+    completeErasure(tables, rest, index)
+  }
+  return succeeded(listDocuments(tables, order))
+}
+
+/**
+ * Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or
+ * must still wait.
+ */
+export function applyHeldInvoice(
+  tables: OrderRows,
+  id: OrderId,
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<boolean> {
+  if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
+  const order = tables.orders.get(id)!
+  const { seller } = tables.pricing.settings().value
+  issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
+  completeErasure(tables, order, index)
+  return succeeded(true)
+}

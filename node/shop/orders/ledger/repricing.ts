@@ -1,0 +1,143 @@
+/**
+ * An order and its exchanges cost what one order with all their items would. A change of one can therefore
+ * reprice the others: their shares of a code's amount, and with net prices the rounding of their tax.
+ */
+
+import type { OrderId } from '../../../util/ids.ts'
+import { addCharge, computeRemainder } from '../../quotes/credits.ts'
+import { sum } from '../../quotes/rounding.ts'
+import { computeTaxes, sumGross } from '../../quotes/totals.ts'
+import type { OrderRecord } from '../order.ts'
+import { getCurrent } from './current.ts'
+import { listExchanges, listRelated, listWithExchanges, withVersions, type ReadOrder } from './exchanges.ts'
+import { getCashLedger, getQuote, isSale, listStoredCredits, sumCredits } from './ledger.ts'
+import {
+  computeCodeValue,
+  divideByRate,
+  divideCode,
+  findCodeOwner,
+  listAgreed,
+  listHeld,
+  listSharing,
+  sumGiven,
+  type HeldLine,
+} from './shared-code.ts'
+
+/** The most minor units that count as rounding. A larger difference has another cause, and stays. */
+const roundingMax = 5
+
+/** Returns an order whose lines have the shares of the code that `held` gives them. */
+export function withShares(order: OrderRecord, held: readonly HeldLine[]): OrderRecord {
+  const lines = listHeld(order).flatMap(({ line, rate, given }) => {
+    const share = held.find((one) => one.order === order.id && one.line === line)?.given ?? given
+    return share === given ? [] : { line, rate, quantity: 0, amount: 0, discount: share - given }
+  })
+  if (lines.length === 0) return order
+  const before = getQuote(order)
+  const quote = {
+    ...before,
+    ...addCharge(before, listStoredCredits(order), { lines, shipping: [], taxes: [] }),
+  }
+  // As in an edit, an order with a payment or a credit can't become free, because the ledger would end it.
+  const isEmptied = quote.total === sumCredits(order) && quote.total + getCashLedger(order).paid > 0
+  return isEmptied ? order : { ...order, quote, total: quote.total }
+}
+
+/** Returns the sum of the orders' current totals. */
+export function sumTotals(orders: readonly OrderRecord[]): number {
+  return sum(orders.map((order) => order.total - sumCredits(order)))
+}
+
+/** Returns what the items and the shipping of orders with net prices would cost in one order. */
+function priceAsOne(orders: readonly OrderRecord[], agreed: readonly HeldLine[]): number {
+  const quotes = orders.map((order) => getCurrent(order).quote)
+  const taxable = quotes.flatMap(({ lines, shipping }) => [
+    ...lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
+    ...shipping,
+  ])
+  const byCode = Map.groupBy(orders, ({ quote }) => (quote?.discountCode ?? quote?.inheritedCode)?.id)
+  for (const sharing of byCode.values()) {
+    const held = sharing.flatMap(listHeld)
+    for (const { rate, lines, share } of divideByRate(sumGiven(held), held, [agreed]))
+      taxable.push({ rate, amount: sumGiven(lines) - share })
+  }
+  const names = new Map(quotes.flatMap(({ taxes }) => taxes.map(({ rate, parts }) => [rate, parts])))
+  return sumGross(computeTaxes(taxable, false, names))
+}
+
+/** Returns an order with `amount` more tax, or null if it has too little tax to round. */
+function withRounding(order: OrderRecord, amount: number): OrderRecord | null {
+  const { taxRounding: earlier, ...quote } = getQuote(order)
+  const taxed = computeRemainder(quote, listStoredCredits(order)).taxes.filter(
+    ({ tax, parts }) => (parts?.[0]?.tax ?? tax) >= Math.abs(amount),
+  )
+  const rate = (taxed.find((one) => one.rate === earlier?.rate) ?? taxed[0])?.rate
+  if (rate === undefined) return null
+  const add = <Tax extends { tax: number }>(one: Tax): Tax => ({ ...one, tax: one.tax + amount })
+  const taxes = quote.taxes.map((one) =>
+    one.rate === rate
+      ? { ...add(one), ...(one.parts && { parts: one.parts.with(0, add(one.parts[0]!)) }) }
+      : one,
+  )
+  const taxRounding = { rate, amount: amount + (earlier?.rate === rate ? earlier.amount : 0) }
+  const total = order.total + amount
+  return { ...order, total, quote: { ...quote, taxes, total, taxRounding } }
+}
+
+/**
+ * Returns the orders `after` a change, with the tax of the first that has any rounded so that the change costs
+ * what it would in one order. Each order rounds its own tax, which would otherwise leave a cent.
+ * @param priced The orders whose items decide that cost, if those of `after` have a further deduction.
+ */
+export function alignTax(
+  read: ReadOrder,
+  before: readonly OrderRecord[],
+  after: readonly OrderRecord[],
+  priced = after,
+): readonly OrderRecord[] {
+  if (after.some((order) => getQuote(order).pricesIncludeTax)) return after
+  const agreed = listAgreed(read, before[0]!)
+  const cost = priceAsOne(priced, agreed) - priceAsOne(before, agreed)
+  const amount = sumTotals(before) + cost - sumTotals(after)
+  if (amount === 0 || Math.abs(amount) > roundingMax) return after
+  const rounded = after.map((order) => withRounding(order, amount)).find(Boolean)
+  return after.map((order) => (order.id === rounded?.id ? rounded : order))
+}
+
+/**
+ * Returns the orders whose prices change when one gets items back, by a reopening or the void of a credit.
+ * Their share of the code may have gone to other items since, and the code must not give it twice.
+ * @param versions That order as it will be, and then the exchange that is canceled with it, if any.
+ */
+export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[]): OrderRecord[] {
+  const restored = versions[0]!
+  const related = listRelated(read, read(restored.id))
+  if (related.length === 1) return []
+  const readAfter = withVersions((id) => related.find((order) => order.id === id)!, versions)
+  const { voids } = restored.history.at(-1)!
+  const exchange = listExchanges(restored).find(({ entry }) => entry === voids)?.order
+  // An exchange that was canceled first counts until now, so that both steps together undo it exactly.
+  const before = related.filter(({ id, status }) => isSale(status) || id === exchange || id === restored.id)
+  const others = before.map(({ id }) => readAfter(id)).filter((one) => one !== restored && isSale(one.status))
+  const shares = divideRestored(read, readAfter, restored, exchange)
+  const shared = [restored, ...others].map((order) => withShares(order, shares))
+  const after = exchange === undefined ? shared : alignTax(read, before, shared)
+  return after.filter((order) => order !== readAfter(order.id))
+}
+
+/** Divides a code's amount anew. An `exchange` whose return is voided is the first to give up its share. */
+function divideRestored(read: ReadOrder, readAfter: ReadOrder, order: OrderRecord, exchange?: OrderId) {
+  const code = findCodeOwner(read, order).quote?.discountCode
+  if (code?.value.type !== 'amount') return []
+  const before = listSharing(read, read(order.id)).flatMap(listHeld)
+  const held = listSharing(readAfter, order).flatMap(listHeld)
+  const max = Math.max(code.value.amount, sumGiven(before))
+  if (exchange === undefined && sumGiven(held) <= max) return []
+  const first = exchange === undefined ? [order] : listWithExchanges(read, read(exchange))
+  const own = held.filter((line) => first.some(({ id }) => id === line.order))
+  const beside = held.filter((line) => !own.includes(line))
+  const whole = exchange === undefined ? max : computeCodeValue(readAfter, order, code.value, before, held)
+  const precedents = getQuote(order).pricesIncludeTax ? null : [before, listAgreed(read, order)]
+  const shares = divideCode(whole, own, beside, precedents)
+  return held.map((line) => ({ ...line, given: shares.get(line)! }))
+}

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
-import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
+import type { OpenOrders } from '../../../node/shop/orders/order.ts'
+import type { OrderSummary } from '../../../node/shop/orders/reads/summary-schemas.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
 import { defaultAdminName, hasPermission } from '../../core/auth/roles.ts'

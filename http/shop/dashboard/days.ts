@@ -1,6 +1,6 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
-import type { OrderSummary } from '../../../node/shop/orders/order.ts'
+import type { OrderSummary } from '../../../node/shop/orders/reads/summary-schemas.ts'
 import { Temporal } from '../../../node/util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */

@@ -47,9 +47,13 @@ export function invoiceListHtml(
 ): Html | '' {
   if (heads === null) return notice(i18n.t('order.invoicesUnavailable'))
   if (heads.length === 0) return ''
-  const lines = heads.map((head) => ({
+  const lines = heads.map((head, index) => ({
     title: open(head.number, formatInvoiceTitle(i18n, head)),
-    detail: i18n.day(head.issuedAt),
+    detail:
+      i18n.day(head.issuedAt) +
+      (head.kind === 'invoice' && index < (order.voidedDocuments ?? 0)
+        ? ` · ${i18n.t('order.documentVoid')}`
+        : ''),
     sum: formatInvoiceTotal(i18n, head, order.currency),
   }))
   return html`<h2>${i18n.t('order.invoices')}</h2>

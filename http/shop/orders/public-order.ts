@@ -25,6 +25,7 @@ const orderFields = [
   'placedAt',
   'reason',
   'exchangeFor',
+  'voidedDocuments',
 ] as const
 const paymentFields = ['payment', 'paymentMethod', 'payBy', 'confirmBy', 'isPaymentProcessing'] as const
 const lineFields = [

@@ -22,7 +22,7 @@ export function listTotals(
   const code = quote.discountCode ?? quote.inheritedCode
   const money = (amount: number): string => i18n.money(amount, currency)
   const taxes = listNamedTaxes(quote.taxes)
-    .filter(({ rate }) => rate !== '0')
+    .filter(({ rate, net }) => rate !== '0' && (net !== 0 || quote.total === 0))
     .map(({ name, rate, tax }) => {
       const key = pricesIncludeTax ? 'taxIncluded' : 'tax'
       const label = i18n.t(name === '' ? `totals.${key}` : `totals.${key}Named`, {

@@ -437,39 +437,6 @@ export const orderPageQuerySchema = z.object({
 /** A query for a page of orders. */
 export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 
-/** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
-export const summaryQuerySchema = orderPageQuerySchema
-  .pick({ hasProvider: true })
-  .extend({ from: text().max(40) })
-/** A query for the sales summary. */
-export type SummaryQuery = z.infer<typeof summaryQuerySchema>
-
-/**
- * Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders, and less
- * credits.
- */
-const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
-/** The sales summary on the admin dashboard. */
-export const orderSummarySchema = z.object({
-  /**
-   * The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and
-   * `refund-due`.
-   */
-  toShip: z.int(),
-  onHold: z.int(),
-  unresolved: z.int(),
-  awaitingPayment: z.int(),
-  refundDue: z.int(),
-  hours: z.array(orderHourSchema),
-  /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
-  best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),
-  lookedAt: z.int(),
-  /** Whether those are all orders of the period. */
-  isComplete: z.boolean(),
-})
-/** Sales per hour, best sellers, and counts of the orders that need attention. */
-export type OrderSummary = z.infer<typeof orderSummarySchema>
-
 /** An order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
   index: z.int().min(0),

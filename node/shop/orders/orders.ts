@@ -1,14 +1,11 @@
 import type { OrderIntent } from '../../../crdt/types.ts'
-import { noHome } from '../../core/homes/retry-policy.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { collectEffects } from '../../core/module.ts'
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
-import { initialCurrency } from '../../util/currencies.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartService } from '../carts/carts.ts'
-import type { Change } from '../carts/store.ts'
 import type { QuoteService } from '../quotes/quotes.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
 import { expireUnpaidOrders, issueHeldInvoices } from './changes/expiry.ts'
@@ -44,46 +41,24 @@ import {
   type OrderPage,
   type OrderRequest,
   type OrderPageQuery,
-  type OrderSummary,
-  type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import { orderChanged } from './placing/apply.ts'
-import {
-  validateIntent,
-  createIntent,
-  isSameRequest,
-  keyReused,
-  computeOrderId,
-  toOrderOutcome,
-  pendingOrder,
-  withContact,
-  withIntentData,
-} from './placing/checkout.ts'
+import { validateIntent, isSameRequest, keyReused, computeOrderId, withContact } from './placing/checkout.ts'
+import { HomeCheckout } from './placing/home-checkout.ts'
 import { Outbox } from './placing/outbox.ts'
 import { followOrderOutcomes } from './placing/outcome-puller.ts'
-import { proposeOrder, type OrderResult } from './placing/propose.ts'
-import { trimRefusedIntent } from './placing/refusals.ts'
-import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex } from './placing/sold-out.ts'
+import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts'
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
+import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
+import { needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
  * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate
  * events.
  */
 const notifiedOrdersMax = 10_000
-
-/**
- * How long checkout holds the cart's lock while it proposes the order. A commit takes a few milliseconds, or
- * about 100 during a failover. After this the order moves to the durable outbox and the lock is released.
- */
-const lockedProposeTimeoutMs = 500
-/**
- * Timeout for committing an order that is expected to be refused. It can be long, because no cart lock is
- * held.
- */
-const refusalTimeoutMs = 2_000
 
 /**
  * Places, reads and changes orders. If placing fails, only `outcome-unknown` means that an order may still
@@ -95,6 +70,7 @@ export class OrderService {
   readonly #quotes: QuoteService
   readonly #outbox: Outbox
   readonly #reads: OrderReads
+  readonly #checkout: HomeCheckout
   readonly #callPlace
   /** Derives an order's id from its user and idempotency key. */
   readonly computeId = computeOrderId
@@ -107,6 +83,7 @@ export class OrderService {
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
     this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
+    this.#checkout = new HomeCheckout(context, carts, this.#outbox, this.#reads)
     this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
     followOrderOutcomes(context, carts, (updates) => this.#subscriptions.handleOutcomes(updates))
     this.#callPlace = context.homes.route(orderPlaceRpc, {
@@ -216,7 +193,7 @@ export class OrderService {
   }
 
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
-    const found = await this.#checkOut(user, request)
+    const found = await this.#checkout.checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
     // Flush the sale to disk, or a crash could bring the sold entries back. A full disk does not fail the
     // order.
@@ -228,144 +205,6 @@ export class OrderService {
     else this.#notify(order)
     if (order.reason !== 'cart-changed') return { order }
     return { order, cart: await this.#carts.viewAtHome(user) }
-  }
-
-  /**
-   * Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`.
-   * `isRefreshed` says that the cart was read from a quorum for this request.
-   */
-  async #checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
-    const { clock, nodeConfig } = this.#context
-    const id = computeOrderId(user, request.key)
-    const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
-    const tracked = this.#outbox.getIntents(id)
-    if (tracked !== null) return await this.#awaitOutbox(tracked, request, deadlineMs)
-
-    // 1. Lock the cart. It may hold the intent of an earlier attempt, perhaps from another home server.
-    using lock = await this.#carts.lock(user)
-    const document = this.#carts.read(user)
-    const pending = document.pendingIntents().filter((intent) => intent.id === id)
-    if (pending.length > 0) {
-      lock.release()
-      return await this.#awaitOutbox(pending, request, deadlineMs)
-    }
-
-    // 2. Compare the cart with what the shopper agreed to.
-    const proposal = createIntent(document, this.#toCheckoutInput(user, id, request))
-    // A failover causes retries, so a read must wait for the next primary as long as an order does.
-    const readTimeoutMs = Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs)
-    const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
-    if (proposal === null || proposal.isRefusal || isRetry) {
-      lock.release()
-      // Look for a committed order before proposing: this request may retry one that was placed before the
-      // cart changed.
-      const committed = await this.#reads.getCommitted(id, readTimeoutMs)
-      if (committed !== null) return committed
-      if (proposal === null)
-        throw noHome('not all of the cart is known at this node yet; nothing was ordered')
-      // A refusal is final, and another member may have taken over the cart without reaching this node.
-      if (proposal.isRefusal && !isRefreshed) {
-        await this.#carts.refresh(user)
-        return await this.#checkOut(user, request, true)
-      }
-      return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
-    }
-    const { intent, evidence } = proposal
-    if (request.isStockConfirmed !== true && mayBeSoldOut(this.#context, intent)) {
-      lock.release()
-      return await checkSoldOut(this.#context, intent, readTimeoutMs)
-    }
-
-    // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for
-    //    retries.
-    const timeoutMs = Math.min(lockedProposeTimeoutMs, nodeConfig.orderWaitMs)
-    let result: OrderResult
-    try {
-      result = await proposeOrder(this.#context, intent, timeoutMs, evidence)
-    } catch (error) {
-      const reservation = await this.#reserve(intent, error)
-      lock.release()
-      if (reservation !== null) await this.#carts.replicate(user, reservation)
-      return await this.#awaitOutbox([intent], request, deadlineMs)
-    }
-
-    // 4. Record the outcome. A placed order writes no cart, because its entries are looked up.
-    const change = await this.#recordResult(intent, result)
-    lock.release()
-    if (change !== null) await this.#carts.replicate(user, change)
-    return withIntentData(result.order, result.tags, intent)
-  }
-
-  #toCheckoutInput(user: UserId, id: OrderId, request: RoutedOrderRequest) {
-    const { clusterTime, nodeConfig, stores } = this.#context
-    const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
-    const complete = this.#carts.isComplete(user)
-    return { user, id, request, complete, catalog: stores.shop, currency, nowMs: clusterTime.calendarMs() }
-  }
-
-  /**
-   * Records the result for the locked cart, and returns the change to replicate, if any. A failure to store a
-   * refusal is only logged, because it merely explains the refusal to the shopper.
-   */
-  async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
-    const outcome = toOrderOutcome(order, tags)
-    if (outcome.status !== 'refused') {
-      this.#carts.recordSales(intent.user, [{ order: order.id, tags: [...tags] }])
-      return null
-    }
-    try {
-      // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous
-      // prices.
-      using transaction = this.#carts.begin(intent.user)
-      transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
-      transaction.cart.document.recordOutcome(order.id, outcome)
-      return await transaction.commit()
-    } catch (error) {
-      const { logger } = this.#context
-      logger.warn({ order: order.id, reason: String(error) }, 'failed to record an order outcome in its cart')
-      return null
-    }
-  }
-
-  /**
-   * Atomically records the intent in the locked cart and in the outbox, after its proposal failed with
-   * `cause`.
-   * @throws `cause` if the log rejected the proposal
-   */
-  async #reserve(intent: OrderIntent, cause: unknown): Promise<Change | null> {
-    const mayCommit = !isSoukError(cause) || cause.code === 'outcome-unknown'
-    if (!mayCommit && cause.code !== 'no-primary' && cause.code !== 'disk-full') throw cause
-    const { id, user, createdAtMs } = intent
-    const { outbox } = this.#context.stores.local
-    try {
-      this.#outbox.checkCapacity()
-      using transaction = this.#carts.begin(user)
-      transaction.cart.document.addIntent(intent)
-      return await transaction.commit({
-        alsoWrite: () => outbox.put({ order: id, user, intent, createdAtMs }),
-      })
-    } catch (error) {
-      if (mayCommit) rethrowAfterSideEffect('the order was sent to the log', error)
-      throw error
-    }
-  }
-
-  /**
-   * Passes one order's intents to the outbox and waits for the result. Returns a `pending` order at the
-   * deadline.
-   */
-  async #awaitOutbox(
-    candidates: readonly OrderIntent[],
-    request: OrderRequest,
-    deadlineMs: number,
-  ): Promise<OrderRecord> {
-    const intents = candidates.flatMap((intent) => validateIntent(intent) ?? [])
-    const [first] = intents
-    if (first === undefined) throw new SoukError('internal', 'the cart holds an invalid order intent')
-    for (const intent of intents) this.#outbox.track(intent)
-    if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
-    const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
   }
 
   /**
@@ -425,10 +264,9 @@ export class OrderService {
     ).length
     const { log } = this.#context
     // Staff may have declined an earlier request.
-    const command =
-      before.packedAt === undefined
-        ? (`order-cancel:${id}:${user}:${reopenings}` as CommandId)
-        : log.freshCommandId()
+    const command = needsConsentToCancel(before)
+      ? log.freshCommandId()
+      : (`order-cancel:${id}:${user}:${reopenings}` as CommandId)
     const after = await log.propose(transitionOrder, command, {
       order: id,
       to: 'cancelled',

@@ -109,11 +109,13 @@ export function divideDiscount(
   const value = computeCodeValue(read, holder ?? undefined, code.value, before, [...own, ...beside])
   const rest = Math.max(0, value - sumGiven(beside))
   const precedents = pricesIncludeTax || base === null ? null : [before, listAgreed(read, base)]
-  // A percentage would move only its rounding to other orders, which is not worth a new invoice.
+  // A percentage would move only its rounding to other orders, which is not worth a new invoice. What
+  // 1.0.0-rc.2 has given beyond an amount stays too.
+  const isFixed = code.value.type === 'percent' || sumGiven(before) > code.value.amount
   const shares =
-    code.value.type === 'percent' && beside.length > 0
+    isFixed && beside.length > 0
       ? divideCode(rest, own, [], null)
-      : divideCode(rest + sumGiven(beside), own, beside, precedents)
+      : divideCode(value, own, beside, precedents)
   return {
     shares: lines.map((line) => shares.get(line) ?? 0),
     beside: beside.map((line) => ({ ...line, given: shares.get(line) ?? line.given })),

@@ -2,7 +2,8 @@
 
 import type { VariantId } from '../../util/ids.ts'
 import { getCurrent } from '../orders/ledger/current.ts'
-import { countReturnable, getQuote, getRemainder } from '../orders/ledger/ledger.ts'
+import { countReturnable, getQuote, getRemainder, isStaffEdit } from '../orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { sumByLine } from '../orders/shipments/shipments.ts'
@@ -161,6 +162,15 @@ function join(parts: readonly Part[]): Part[] {
   return joined
 }
 
+/** Returns the lines of which the last edit has left nothing. They come back at their price, which undoes it. */
+function listRemoved(order: OrderRecord): Line[] {
+  const last = order.history.findLastIndex(isStaffEdit)
+  const kept = new Set(getCurrent(order).lines.map(({ variant }) => variant))
+  return last < 0
+    ? []
+    : getCurrent(getOrderAtRevision(order, last)).lines.filter(({ variant }) => !kept.has(variant))
+}
+
 /**
  * Returns the first part of each line of a draft, and then all further ones. Units leave their line if their
  * variant, price or tax changes. Those that have shipped keep their price and tax.
@@ -174,12 +184,16 @@ export function listParts(
 ): Part[] {
   if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row }))
   const shipped = countReturnable(order)
+  const removed = draft.edit === undefined ? [] : listRemoved(order)
   const continued = new Set<number>()
   const parts = claimUnits(tables, draft, order).flatMap((claims, row) => {
     const wanted = draft.lines[row]!
     const toPart = (origin: number, quantity: number): Part => {
       const old = order.lines[origin]
-      const agreed = old && keepsPrice(tables, wanted.variant, old) ? old.unitPrice : undefined
+      const agreed =
+        old && keepsPrice(tables, wanted.variant, old)
+          ? old.unitPrice
+          : removed.find(({ variant }) => variant === wanted.variant)?.unitPrice
       const { variant, unitPrice = agreed, metadata = order.lineMetadata?.[origin] ?? undefined } = wanted
       return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata }
     }

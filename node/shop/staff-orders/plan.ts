@@ -15,6 +15,7 @@ import {
   isSale,
   getQuote,
   sumCredits,
+  getCashLedger,
 } from '../orders/ledger/ledger.ts'
 import { alignTax, sumTotals, withShares } from '../orders/ledger/repricing.ts'
 import { planTransition, type Rejection, withItems } from '../orders/ledger/state-machine.ts'
@@ -225,7 +226,7 @@ function settleAlone(priced: PricedDraft, rejection: Rejection | null = null): S
 function settleEdit(tables: OrderRows, order: OrderRecord, priced: PricedDraft): Settlement {
   const edited = withCredit(withItems(order, priced.items), priced.credit)
   const settled = { ...settle(tables, order, priced, [edited]), credited: sumCredits(edited) }
-  const { paid, refunded } = getExpectedLedger(order)
+  const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
   // The ledger ends an order of which nothing is owed and everything is refunded.
   if (settled.current.total === 0 && (settled.credited > 0 || paid > refunded))
     return { ...settled, rejection: { problem: 'an order with a payment or a credit can’t become free' } }

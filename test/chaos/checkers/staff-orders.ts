@@ -35,14 +35,14 @@ export function formatUnits(lines: readonly BookedLine[]): string {
 function listVersions(order: BookedOrder): { readonly units: string; readonly isEdit: boolean }[] {
   const remaining = [...order.history.flatMap(({ previous }) => previous ?? []), order]
   let credited: BookedLine[] = []
-  return order.history.map(({ status, keepsLines, credit }) => {
+  return order.history.map(({ status, by, keepsLines, credit }) => {
     const isEdit = status === 'edited'
     if (isEdit) remaining.shift()
     if (isEdit && keepsLines !== true) credited = []
     const { lines } = remaining[0]!
     for (const { line, quantity } of credit?.lines ?? [])
       credited.push({ variant: lines[line]?.variant ?? '', quantity: -quantity })
-    return { units: formatUnits([...lines, ...credited]), isEdit }
+    return { units: formatUnits([...lines, ...credited]), isEdit: isEdit && by !== 'system' }
   })
 }
 

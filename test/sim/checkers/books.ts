@@ -138,7 +138,8 @@ function computeBalance(order: BookedOrder): Balance {
     if (status === 'cancelled' && index < reopened) continue
     if (status === 'edited') {
       versions.shift()
-      if (entry.keepsLines) units.extend(versions[0]!.lines)
+      if (entry.by === 'system') units.reprice(versions[0]!.lines)
+      else if (entry.keepsLines) units.extend(versions[0]!.lines)
       else {
         units.edit(versions[0]!.lines)
         balance.credits = []

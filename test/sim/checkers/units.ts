@@ -47,6 +47,14 @@ export class Units {
     this.#sent = lines.map(() => 0)
   }
 
+  /** Checks that a repricing, which may follow the last shipment, changes no unit. */
+  reprice(lines: readonly BookedLine[]): void {
+    const [before, after] = [this.#lines, lines].map((all) =>
+      all.map((one) => [one.variant, one.quantity]).join(),
+    )
+    if (before !== after) this.#problems.push('has other units after a repricing')
+  }
+
   /** Takes the units that `lines` have beyond the present ones, which all stay. */
   extend(lines: readonly BookedLine[]): void {
     if (this.isClosed) this.#problems.push('is edited after it has shipped')

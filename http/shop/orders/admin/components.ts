@@ -5,7 +5,6 @@ import { html, raw } from 'hono/html'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { isCancelledExchange, isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import {
-  countReturned,
   getAmountDue,
   getCashLedger,
   getConfirmationDeadline,
@@ -14,7 +13,6 @@ import {
   isExpired,
   isOpenStatus,
   isSale,
-  listShippedLines,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { Hold, OrderRecord, OrderStatus, Tracking } from '../../../../node/shop/orders/order.ts'
 import {
@@ -22,7 +20,6 @@ import {
   isBackordered,
   isPartiallyShipped,
   isPickup,
-  listParcelLines,
   listUnshippedLines,
 } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
@@ -111,15 +108,14 @@ export const paymentLabels = {
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
-  const { status, lines } = order
+  const { status } = order
   if (order.isDeleted === true) return t('Deleted as spam')
   if (status === 'placed' && order.isPaymentProcessing === true) return t('Payment processing')
   if (isOpenStatus(status) && order.holds !== undefined)
     return getAmountDue(order) > 0 ? t('Unpaid') : t('Paid')
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return t('Awaiting payment')
   if (isExpired(order)) return t('Expired')
-  const isReturned =
-    status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
+  const isReturned = status === 'shipped' && getCurrent(order).lines.length === 0
   if (isCancelledExchange(order)) return t(statusLabels.cancelled)
   if (isExchanged(order) || (isReturned && getCashLedger(order).offset < 0)) return t('Exchanged')
   if (isReturned) return t('Returned')
@@ -187,12 +183,12 @@ export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }
 const itemsShownMax = 3
 
 /**
- * Renders the first three lines of what is left to ship, or else of all that the customer gets, and a count
+ * Renders the first three lines of what is left to ship, or else of all that the order has now, and a count
  * of the rest.
  */
 export function itemsHtml(order: OrderRecord): Html {
-  const all = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
-  const lines = isPartiallyShipped(order) ? listUnshippedLines(order) : all
+  const unshipped = listUnshippedLines(order)
+  const lines = unshipped.length > 0 ? unshipped : getCurrent(order).lines
   const rest = lines.length - itemsShownMax
   const items = lines
     .slice(0, itemsShownMax)

@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { isRepricing } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
@@ -34,6 +35,7 @@ function nameEvent({ history }: OrderRecord, entry: HistoryEntry): string {
   if (voids !== undefined && history[voids]!.status === 'written-off') return t('Write-off voided')
   if (voids !== undefined && status === 'refund-failed') return t('Refund and its credit voided')
   if (voids !== undefined && history[voids]!.exchange) return t('Return voided')
+  if (isRepricing(entry)) return t('Recalculated after an exchange')
   if (entry.paymentMethod !== undefined) return t('Payment method changed')
   if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
   if (isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')

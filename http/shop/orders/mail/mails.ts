@@ -6,16 +6,17 @@
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { listExchanges } from '../../../../node/shop/orders/ledger/exchanges.ts'
+import { listExchanges, hasLostOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
-  getAmountDue,
   getCashLedger,
   getConfirmationDeadline,
   getLedger,
   isAborted,
   isByStaff,
   sumOffset,
+  isRepricing,
+  getExpectedLedger,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
@@ -63,41 +64,89 @@ type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content
 /**
  * Says that the shop owes the customer money, if it does. During a dispute, their bank may return it instead.
  */
-export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
+function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0 || hasHold(order, 'disputed')) return []
   return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
 }
 
-/** Says what comes back for an exchange, and what that leaves of the balance of the `first` order. */
-function exchanged(i18n: I18n, order: OrderRecord, first: OrderRecord): Block[] {
-  const { entry } = listExchanges(first).find((one) => one.order === order.id)!
-  const then = getOrderAtRevision(first, entry + 1)
-  const number = first.number!
-  const money = (amount: number): string => i18n.money(amount, order.currency)
-  const due = getAmountDue(then)
+/** Says why an order has other items or prices with its latest entry, if an exchange is the reason. */
+function explainChange(i18n: I18n, order: OrderRecord): Block[] {
+  const { history, number, exchangeFor } = order
+  const { status, exchange, voids = -1 } = history.at(-1)!
+  // An entry that reprices its own order follows that repricing.
+  const isCause = exchange !== undefined || voids >= 0 || status === 'reopened'
   return [
-    ...paragraph(
-      i18n.t('mail.placed.exchange', {
-        number,
-        items: formatCredited(first, entry),
-        amount: money(sumOffset(order)),
-      }),
-    ),
-    ...paragraph(due > 0 ? i18n.t('mail.due.text', { number, amount: money(due) }) : ''),
-    ...refundDue(i18n, then),
+    history[voids]?.exchange && i18n.t('mail.edited.returnVoided', { items: formatCredited(order, voids) }),
+    hasLostOffset(order) ? i18n.t('order.returnUnpaid', { number: exchangeFor!.number }) : '',
+    isRepricing(history.at(isCause ? -2 : -1)!) ? i18n.t('mail.edited.repriced', { number: number! }) : '',
+  ].flatMap(paragraph)
+}
+
+/** Says who owes what for the orders that an exchange replaces. */
+function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Block[] {
+  return earlier.flatMap((order) => {
+    const { balance } = getExpectedLedger(order)
+    if (balance === 0 || hasHold(order, 'disputed')) return []
+    const values = { number: order.number!, amount: i18n.money(Math.abs(balance), order.currency) }
+    return paragraph(i18n.t(balance > 0 ? 'mail.due.text' : 'mail.refundDueFor', values))
+  })
+}
+
+/** Says who owes what, and lists the order as it is now. */
+export function orderNow(
+  shop: AppContext,
+  order: OrderRecord,
+  earlier: readonly OrderRecord[] = [],
+): Block[] {
+  const { i18n } = shop
+  return [
+    ...explainChange(i18n, order),
+    ...refundDue(i18n, order),
+    ...earlierBalances(i18n, earlier),
+    ...nextSteps(shop, order),
+    ...orderSummary(i18n, order),
   ]
 }
 
-const describePlaced: MailRule['draft'] = async (shop, event) => {
-  const replaced = event.order?.exchangeFor?.order
-  const first = replaced && (await shop.node.orders.get(replaced))
-  // A voter that lags may not have the return yet.
-  if (first?.stale) throw noPrimary('no quorum confirmed the exchanged order')
-  return await forOrder((_shop, order, number) => placed(shop, order, number, first?.order))(shop, event)
+/** Says what comes back for an exchange, and what that leaves of the balances of the earlier orders. */
+function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly OrderRecord[]): Block[] {
+  if (first === undefined) return []
+  const { entry } = listExchanges(first).find((one) => one.order === order.id)!
+  const then = getOrderAtRevision(first, entry + 1)
+  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const value = first.history[entry]!.credit!.total
+  const offset = sumOffset(order)
+  const returned = { number: first.number!, items: formatCredited(first, entry), amount: money(value) }
+  const isPlain = offset === Math.min(value, order.total)
+  return [
+    ...paragraph(i18n.t('mail.placed.exchange', returned)),
+    ...explainChange(i18n, then),
+    ...paragraph(isPlain ? '' : i18n.t('mail.placed.offset', { amount: money(offset) })),
+    ...earlierBalances(i18n, [then, ...others]),
+  ]
 }
 
-function placed(shop: AppContext, order: OrderRecord, number: string, first?: OrderRecord): Content {
+/** Like `forOrder`. For an exchange, `compose` also gets the order that it replaces, and those before that. */
+export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
+  return async (shop, event) => {
+    const earlier: OrderRecord[] = []
+    for (let next = event.order?.exchangeFor; next !== undefined; next = earlier.at(-1)!.exchangeFor) {
+      const { order, stale } = await shop.node.orders.get(next.order)
+      // A voter that lags may not have the return yet.
+      if (stale) throw noPrimary('no quorum confirmed the exchanged order')
+      earlier.push(order)
+    }
+    return await forOrder((_shop, order, number) => compose(shop, order, number, earlier))(shop, event)
+  }
+}
+
+function placed(
+  shop: AppContext,
+  order: OrderRecord,
+  number: string,
+  earlier: readonly OrderRecord[],
+): Content {
   const { i18n, node } = shop
   const delivery = hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'
   return {
@@ -105,7 +154,7 @@ function placed(shop: AppContext, order: OrderRecord, number: string, first?: Or
     title: i18n.t('mail.placed.title'),
     intro: i18n.t(`mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : delivery}`, { number }),
     blocks: [
-      ...(first === undefined ? [] : exchanged(i18n, order, first)),
+      ...exchanged(i18n, order, earlier),
       ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
@@ -290,7 +339,7 @@ const refundFailed: Compose = (shop, order, number) => {
 
 const reopened: Compose = (shop, order, number) => ({
   ...opening(shop.i18n, 'reopened', { number }),
-  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+  blocks: orderNow(shop, order),
 })
 
 function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): Content {
@@ -378,7 +427,7 @@ export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRul
 export const orderMails: readonly MailRule[] = [
   { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
   { on: 'order.cancellation-requested', to: 'merchant', draft: describeCancellationRequest },
-  { on: 'order.placed', to: 'customer', draft: describePlaced },
+  { on: 'order.placed', to: 'customer', draft: withEarlierOrders(placed) },
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
   { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },
   { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },

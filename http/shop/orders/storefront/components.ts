@@ -6,6 +6,7 @@ import {
   isCancelledExchange,
   isOnlyOffset,
   listExchanges,
+  hasLostOffset,
 } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
@@ -13,6 +14,7 @@ import {
   isExpired,
   isOpenStatus,
   sumCredits,
+  isRepricing,
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
@@ -55,6 +57,7 @@ function nameShipped(order: OrderRecord) {
 function nameEntry(order: OrderRecord, entry: HistoryEntry) {
   const { status, by, isChargeback, exchange, voids = -1 } = entry
   if (exchange) return 'exchanged'
+  if (isRepricing(entry)) return 'repriced'
   if (order.history[voids]?.exchange) return 'return-voided'
   if (entry.paymentMethod !== undefined) return 'method-changed'
   if (status === 'partially-shipped' && isPickup(order)) return 'partially-ready'
@@ -160,7 +163,8 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html {
 /** Names an entry. A payment, refund or credit has its amount, so that a part does not read as the whole. */
 function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string {
   const label = i18n.t(`order.${nameEntry(order, entry)}`)
-  const amount = entry.status === 'edited' ? undefined : (entry.amount ?? entry.credit?.total)
+  const money = entry.exchange ? undefined : entry.amount
+  const amount = entry.status === 'edited' ? undefined : (money ?? entry.credit?.total)
   return amount === undefined ? label : i18n.labeled(label, i18n.money(amount, order.currency))
 }
 
@@ -236,7 +240,7 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
     // The credit of what was left to ship sends nothing.
     .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
     // The balance has the sum of the offsets, which move back and forth.
-    .filter(({ exchange, by }) => exchange === undefined || by !== 'system')
+    .filter(({ exchange, credit }) => exchange === undefined || credit !== undefined)
     // A credit of nothing only says what an earlier one was for.
     .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
@@ -333,14 +337,13 @@ export function headline(shop: AppContext, order: OrderRecord): Html {
 /** Names the other orders of exchanges, without links: the holder of this order's link can't open them. */
 function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
   const { exchangeFor } = order
+  const name = isCancelledExchange(order)
+    ? 'replacesNothing'
+    : hasLostOffset(order)
+      ? 'returnUnpaid'
+      : 'replaces'
   const texts = [
-    ...(exchangeFor
-      ? [
-          i18n.t(isCancelledExchange(order) ? 'order.replacesNothing' : 'order.replaces', {
-            number: exchangeFor.number,
-          }),
-        ]
-      : []),
+    ...(exchangeFor ? [i18n.t(`order.${name}`, { number: exchangeFor.number })] : []),
     ...listExchanges(order).flatMap(({ number, entry, isVoided }) =>
       isVoided ? [] : i18n.t('order.replacedBy', { number, items: formatCredited(order, entry) }),
     ),

@@ -38,18 +38,11 @@ import { insert, isErased, reportChange } from '../placing/apply.ts'
 import { isReadyToComplete, needsConsentToCancel } from '../shipments/fulfillment.ts'
 import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
-import {
-  billExchange,
-  checkCreditVoid,
-  restoreCredited,
-  toVoided,
-  type CreditVoid,
-  planReturnVoid,
-} from './credit-voids.ts'
+import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
 import type { Plan, TransitionBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
-import { reissueIfPaid, checkRepricing, findReissueProblem, reissueInvoice } from './reissue.ts'
-import { checkCustomer, checkReopening, reopen, restartDeadline } from './reopening.ts'
+import { reissueIfPaid, findReissueProblem, reissueInvoice } from './reissue.ts'
+import { checkCustomer, reopen, restartDeadline } from './reopening.ts'
 
 /** The result of a command that changes an order. */
 export type Changed = ApplyOutcome<OrderRecord>
@@ -350,39 +343,6 @@ function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order
   return !('problem' in plan) && checkCustomer(tables, order) === null
 }
 
-function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
-  return voids !== undefined && history[voids]!.credit !== undefined
-}
-
-/**
- * Checks a change that may give an order items back: a `reopened` order, or the void of a credit. Returns the
- * orders that it reprices, and the void that `follows` the cancellation of an exchange.
- */
-function planRestoring(
-  tables: OrderRows,
-  order: OrderRecord,
-  change: TransitionBody,
-  plan: Plan,
-): Rejection | { repriced: OrderRecord[]; follows?: CreditVoid | undefined } {
-  const { to, ignoreLimits } = change
-  const voiding = plan.voidsReturn
-    ? planReturnVoid(tables, order)
-    : voidsCredit(order, plan)
-      ? { order, plan }
-      : null
-  if (voiding !== null && 'problem' in voiding) return voiding
-  if (voiding === null && to !== 'reopened') return { repriced: [] }
-  const versions = voiding === null ? [] : [toVoided(voiding)]
-  if (to === 'reopened' || to === 'cancelled')
-    versions.push(withHistory(order, [...order.history, createEntry(to, change, 0)]))
-  const repriced = repriceRestored(tables.orders.read, versions)
-  const rejection =
-    voiding === null
-      ? checkReopening(tables, order, versions[0]!, ignoreLimits)
-      : checkCreditVoid(tables, voiding, ignoreLimits)
-  return rejection ?? checkRepricing(tables, repriced) ?? { repriced, follows: plan.voidsReturn && voiding! }
-}
-
 /** Settles the related orders ahead of an entry. Returns its order `before` and `after` it. */
 function prepareEntry(
   tables: OrderRows,
@@ -417,7 +377,7 @@ function commitTransition(
   plan: Plan,
   repriced: readonly OrderRecord[],
   position: EntryPosition,
-): Changed {
+): OrderRecord {
   const { to, reference, restock } = change
   // A change that is named otherwise than its entry has that name in its plan.
   const status = plan.status ?? (to as HistoryEntry['status'])
@@ -441,7 +401,7 @@ function commitTransition(
   if (voidsCredit(before, plan)) after = restoreCredited(tables, before, after, position)
   if (to === 'payment-voided')
     after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
-  return update(tables, before, after, position)
+  return storeChange(tables, before, after, position)
 }
 
 /** Applies a transition to an order. Idempotent per target and `reference`. */
@@ -468,14 +428,16 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if ('problem' in restoring) return reject(restoring, before)
   const { repriced, follows } = restoring
   const current = reopened === null ? before : reopenToShip(tables, reopened, position)
-  const outcome = commitTransition(tables, current, change, plan, repriced, position)
+  const stored = commitTransition(tables, current, change, plan, repriced, position)
   if (follows !== undefined) {
     const voiding = { order: follows.order.id, to: 'voided', by: change.by } as const
     commitTransition(tables, follows.order, voiding, follows.plan, repriced, position)
   }
+  // Not earlier, or the money of an undone exchange would pay for another one for a moment.
+  settleExchanges(tables, stored, position)
   const { exchange } = before.history[plan.voids ?? -1] ?? {}
   if (exchange !== undefined) billExchange(tables, exchange.order, position)
-  return outcome
+  return toOutcome(tables.orders.read(id), stored)
 }
 
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */

@@ -5,29 +5,26 @@ import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { OrderId } from '../../../util/ids.ts'
 import { listExchanges } from '../ledger/exchanges.ts'
 import { countDocuments, listDocuments } from '../ledger/invoicing.ts'
-import { isOpenStatus, isSale, isUnpaid, getAmountDue } from '../ledger/ledger.ts'
+import { isOpenStatus, isSale, isUnpaid, getAmountDue, isRepricing } from '../ledger/ledger.ts'
+import { repriceRestored } from '../ledger/repricing.ts'
 import { withHistory, type Rejection } from '../ledger/state-machine.ts'
 import { planEntryVoid } from '../ledger/voids.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
-import type { Plan } from './order-change.ts'
-import { findReissueProblem, reissueInvoice } from './reissue.ts'
-import { checkCustomer, checkLimits, reopen, restartDeadline } from './reopening.ts'
+import type { Plan, TransitionBody } from './order-change.ts'
+import { findReissueProblem, reissueInvoice, checkRepricing } from './reissue.ts'
+import { checkCustomer, checkLimits, reopen, restartDeadline, checkReopening } from './reopening.ts'
 
 /** The planned void of a credit of an order. */
-export type CreditVoid = { readonly order: OrderRecord; readonly plan: Plan }
+type CreditVoid = { readonly order: OrderRecord; readonly plan: Plan }
 
 /** Returns an order as a void will leave it. */
-export function toVoided({ order, plan }: CreditVoid): OrderRecord {
+function toVoided({ order, plan }: CreditVoid): OrderRecord {
   return withHistory(order, [...order.history, { status: 'voided', at: '', by: 'admin', ...plan }])
 }
 
 /** Returns why an order's customer, documents, stock or code don't allow voiding a credit, or null. */
-export function checkCreditVoid(
-  tables: OrderRows,
-  planned: CreditVoid,
-  ignoreLimits = false,
-): Rejection | null {
+function checkCreditVoid(tables: OrderRows, planned: CreditVoid, ignoreLimits = false): Rejection | null {
   const before = planned.order
   const after = toVoided(planned)
   const problem = findReissueProblem(tables, after)
@@ -38,12 +35,46 @@ export function checkCreditVoid(
 }
 
 /** Plans the void of the return for which an exchange was made, unless that is voided already. */
-export function planReturnVoid({ orders }: OrderRows, exchange: OrderRecord): CreditVoid | Rejection | null {
+function planReturnVoid({ orders }: OrderRows, exchange: OrderRecord): CreditVoid | Rejection | null {
   const order = orders.read(exchange.exchangeFor!.order)
   const { entry, isVoided } = listExchanges(order).find((one) => one.order === exchange.id)!
   if (isVoided) return null
   const plan = planEntryVoid(entry, order)
   return 'problem' in plan ? plan : { order, plan }
+}
+
+/** Returns whether a plan voids a credit, and not a write-off. */
+export function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
+  return voids !== undefined && history[voids]!.credit !== undefined
+}
+
+/**
+ * Checks a change that may give an order items back: a `reopened` order, or the void of a credit. Returns the
+ * orders that it reprices, and the void that `follows` the cancellation of an exchange.
+ */
+export function planRestoring(
+  tables: OrderRows,
+  order: OrderRecord,
+  change: TransitionBody,
+  plan: Plan,
+): Rejection | { repriced: OrderRecord[]; follows?: CreditVoid | undefined } {
+  const { to, ignoreLimits } = change
+  const voiding = plan.voidsReturn
+    ? planReturnVoid(tables, order)
+    : voidsCredit(order, plan)
+      ? { order, plan }
+      : null
+  if (voiding !== null && 'problem' in voiding) return voiding
+  if (voiding === null && to !== 'reopened') return { repriced: [] }
+  const versions = voiding === null ? [] : [toVoided(voiding)]
+  if (to === 'reopened' || to === 'cancelled')
+    versions.push(withHistory(order, [...order.history, { status: to, at: '', by: 'admin' }]))
+  const repriced = repriceRestored(tables.orders.read, versions)
+  const rejection =
+    voiding === null
+      ? checkReopening(tables, order, versions[0]!, ignoreLimits)
+      : checkCreditVoid(tables, voiding, ignoreLimits)
+  return rejection ?? checkRepricing(tables, repriced) ?? { repriced, follows: plan.voidsReturn && voiding! }
 }
 
 /** Returns an order whose credit was just voided, with documents that no longer count it. */
@@ -67,5 +98,7 @@ export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosi
   const [invoice] = listDocuments(tables, order)
   const isOutdated = invoice !== undefined && tables.invoices.get(invoice)!.amountDue !== getAmountDue(order)
   if (isOutdated && findReissueProblem(tables, order) === null) reissueInvoice(tables, order, position)
-  if (order.holds === undefined) tables.orders.appendEvent(order, 'payment-requested')
+  // The e-mail about a repricing asks for the money too.
+  if (order.holds === undefined && !isRepricing(order.history.at(-1)!))
+    tables.orders.appendEvent(order, 'payment-requested')
 }

@@ -6,7 +6,7 @@
 
 import type { OrderId } from '../../../util/ids.ts'
 import type { OrderRecord } from '../order.ts'
-import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset } from './ledger.ts'
+import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset, isUnpaid } from './ledger.ts'
 import { getOrdered } from './state-machine.ts'
 
 /** The most orders that share a balance. */
@@ -106,4 +106,13 @@ export function isOnlyOffset(order: OrderRecord): boolean {
 /** Returns whether an order is a canceled exchange, which is `refunded` once its offset has gone back. */
 export function isCancelledExchange(order: OrderRecord): boolean {
   return order.exchangeFor !== undefined && canReopen(order)
+}
+
+/** Returns whether an exchange has lost its offset and is due in full, as after the void of its return. */
+export function hasLostOffset(order: OrderRecord): boolean {
+  const { exchangeFor, history } = order
+  const hadOffset = history.some(
+    ({ exchange }) => exchange !== undefined && exchange.order === exchangeFor?.order,
+  )
+  return hadOffset && sumOffset(order) === 0 && isUnpaid(order)
 }

@@ -95,7 +95,12 @@ export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): H
   return omitVoided(history).slice(findFirstCurrent(history))
 }
 
-/** Returns whether staff have edited the items. An edit by `system` only reprices them (`repricing.ts`). */
+/** Returns whether an entry is an edit by which a related order has changed the prices (`repricing.ts`). */
+export function isRepricing({ status, by }: HistoryEntry): boolean {
+  return status === 'edited' && by === 'system'
+}
+
+/** Returns whether an entry is an edit that is no repricing. */
 export function isStaffEdit({ status, by }: HistoryEntry): boolean {
   return status === 'edited' && by !== 'system'
 }
@@ -150,7 +155,11 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
   const { entry, index, items, before, paid, refunded, credited, balance, zeroPayments } = step
   const { status: name } = entry
   const isAllCredited = credited === items.total
-  if (name === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0) return 'refunded'
+  // An offset may pass through an order whose remaining items a code has made free.
+  const isPassing =
+    entry.exchange !== undefined && before === 'shipped' && creditedUnits < countUnits(items.lines)
+  const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
+  if (isAllCredited && isAllRefunded && !isPassing) return 'refunded'
   if (name !== 'paid' && name !== 'refunded' && isStatus(name)) return name
   if (!isOpenStatus(before) && !isUnshipping(entry)) return before
   const isEmptied = isCrediting(entry) && isAllCredited && creditedUnits === countUnits(items.lines)

@@ -21,10 +21,8 @@ import {
   listSharing,
   sumGiven,
   type HeldLine,
+  roundingMax,
 } from './shared-code.ts'
-
-/** The most minor units that count as rounding. A larger difference has another cause, and stays. */
-const roundingMax = 5
 
 /** Returns an order whose lines have the shares of the code that `held` gives them. */
 export function withShares(order: OrderRecord, held: readonly HeldLine[]): OrderRecord {
@@ -38,8 +36,9 @@ export function withShares(order: OrderRecord, held: readonly HeldLine[]): Order
     ...before,
     ...addCharge(before, listStoredCredits(order), { lines, shipping: [], taxes: [] }),
   }
-  // As in an edit, an order with a payment or a credit can't become free, because the ledger would end it.
-  const isEmptied = quote.total === sumCredits(order) && quote.total + getCashLedger(order).paid > 0
+  // As in an edit, an order can't become free if a refund or its credits would then end it.
+  const couldEnd = getCashLedger(order).paid > 0 || (quote.total > 0 && order.status !== 'shipped')
+  const isEmptied = couldEnd && quote.total === sumCredits(order)
   return isEmptied ? order : { ...order, quote, total: quote.total }
 }
 
@@ -125,19 +124,30 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   return after.filter((order) => order !== readAfter(order.id))
 }
 
-/** Divides a code's amount anew. An `exchange` whose return is voided is the first to give up its share. */
+/** Divides a code anew. An `exchange` whose return is voided is the first to give up its share. */
 function divideRestored(read: ReadOrder, readAfter: ReadOrder, order: OrderRecord, exchange?: OrderId) {
-  const code = findCodeOwner(read, order).quote?.discountCode
-  if (code?.value.type !== 'amount') return []
+  const owner = findCodeOwner(read, order)
+  const value = owner.quote?.discountCode?.value
+  if (value === undefined || value.type === 'free-shipping') return []
   const before = listSharing(read, read(order.id)).flatMap(listHeld)
   const held = listSharing(readAfter, order).flatMap(listHeld)
-  const max = Math.max(code.value.amount, sumGiven(before))
+  const max = value.type === 'amount' ? Math.max(value.amount, sumGiven(before)) : Infinity
   if (exchange === undefined && sumGiven(held) <= max) return []
-  const first = exchange === undefined ? [order] : listWithExchanges(read, read(exchange))
+  const exchanges = exchange === undefined ? [] : listWithExchanges(read, read(exchange))
+  const cancelled = exchanges
+    .slice(0, 1)
+    .filter((one) => !isSale(one.status) && findCodeOwner(read, one).id === owner.id)
+  before.push(...cancelled.flatMap(listHeld))
+  const whole = Math.min(
+    max,
+    exchange === undefined ? max : computeCodeValue(readAfter, order, value, before, held),
+  )
+  // Of a percentage, only the rounding changes. It stays in the order that gets a new invoice anyway.
+  const isPercent = value.type === 'percent'
+  const first = exchange === undefined || isPercent ? [order] : exchanges
   const own = held.filter((line) => first.some(({ id }) => id === line.order))
   const beside = held.filter((line) => !own.includes(line))
-  const whole = exchange === undefined ? max : computeCodeValue(readAfter, order, code.value, before, held)
-  const precedents = getQuote(order).pricesIncludeTax ? null : [before, listAgreed(read, order)]
+  const precedents = isPercent || getQuote(order).pricesIncludeTax ? null : [before, listAgreed(read, order)]
   const shares = divideCode(whole, own, beside, precedents)
   return held.map((line) => ({ ...line, given: shares.get(line)! }))
 }

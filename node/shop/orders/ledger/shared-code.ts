@@ -2,12 +2,15 @@
 
 import type { OrderId } from '../../../util/ids.ts'
 import { scale, sum, allocate } from '../../quotes/rounding.ts'
-import { computeDiscount, getAdjustment, type Reduction } from '../../quotes/totals.ts'
+import { computeDiscount, type Reduction, sumByRate } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
 import { getCurrent } from './current.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
 import { isSale, omitVoided } from './ledger.ts'
 import { getOrderAtRevision, getOrdered } from './state-machine.ts'
+
+/** The most minor units that count as rounding. A larger difference has another cause, and stays. */
+export const roundingMax = 5
 
 /** Returns the order whose code, if it has one, applies to this order. */
 export function findCodeOwner(read: ReadOrder, order: OrderRecord): OrderRecord {
@@ -41,12 +44,20 @@ const sumUnits = (lines: readonly Covered[]): number => sum(lines.map(({ quantit
 export function listHeld(order: OrderRecord): HeldLine[] {
   const { lines, quote } = getCurrent(order)
   const code = quote.discountCode ?? quote.inheritedCode
-  // After a credit that names nothing, too little may be owed at a rate for a larger share.
-  const needed = code?.value.type === 'amount' && getAdjustment(quote) < 0 ? code.value.amount : -Infinity
+  const values = sumByRate(
+    quote.lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
+  )
+  // After a credit that names nothing, less may be owed at a rate than its lines are worth.
+  const limit = (value: number, rate: string): number => {
+    const { net = 0, tax = 0 } = quote.taxes.find((one) => one.rate === rate) ?? {}
+    const owed = net + (quote.pricesIncludeTax ? tax : 0)
+    const worth = values.find((one) => one.rate === rate)!.amount
+    return owed >= worth ? value : Math.max(0, scale(value, Math.max(0, owed), worth) - 1)
+  }
   return lines.flatMap(({ line, variant, quantity }, index) => {
     const { amount, discount, reduction = 0, rate } = quote.lines[index]!
     const given = discount - reduction
-    const max = quote.taxes.some((one) => one.rate === rate && one.net <= needed) ? given : amount - reduction
+    const max = given + limit(amount - discount, rate)
     // An exchange of 1.0.0-rc.2 has its part of the discount, but does not name the code.
     const isCovered = code === undefined ? given > 0 : code.excluded?.includes(variant) !== true
     return isCovered ? { order: order.id, line, quantity, rate, amount, given, max } : []
@@ -105,7 +116,12 @@ export function computeCodeValue(
   // A mere change of size keeps the rounding of earlier credits.
   if (sumAmounts(after) === sumAmounts(before)) return sumGiven(before)
   const whole = computeDiscount(sumAmounts(after), value)
-  if (holder === undefined || !('amount' in value)) return whole
+  if (holder === undefined || whole === 0) return whole
+  if ('percent' in value) {
+    // Any other change keeps it too, or undoing that would cost a cent.
+    const rounding = sumGiven(before) - computeDiscount(sumAmounts(before), value)
+    return Math.abs(rounding) > roundingMax ? whole : Math.max(0, whole + rounding)
+  }
   return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
 }
 

@@ -1,8 +1,9 @@
 import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
 import type { Totals } from '../../quotes/totals.ts'
 import { listCurrentEntries } from '../ledger/ledger.ts'
-import type { OrderRecord, OrderSummary, SummaryQuery } from '../order.ts'
+import type { OrderRecord } from '../order.ts'
 import { countOrders } from './order-pages.ts'
+import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
 
 /** Most hours in a summary: about two months. */
 const hoursMax = 1_500

@@ -11,21 +11,23 @@ import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
 import {
   orderPageQuerySchema,
   orderRecordSchema,
-  orderSummarySchema,
-  summaryQuerySchema,
   type CommittedPage,
   type OrderRecord,
   type OrderReadResult,
   type OrderPage,
   type OrderPageQuery,
-  type OrderSummary,
-  type SummaryQuery,
 } from '../order.ts'
 import type { OrderContext } from '../orders-table.ts'
 import { findAccess } from '../owner.ts'
 import { pendingOrder } from '../placing/checkout.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
+import {
+  orderSummarySchema,
+  summaryQuerySchema,
+  type OrderSummary,
+  type SummaryQuery,
+} from './summary-schemas.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000

@@ -89,7 +89,7 @@ test('the pages, e-mails and exports of orders with random histories add up, and
     const read = (name: string): number => toCents(own[0]![name]!)
     const goods = sum(own.map((row) => toCents(row['Line total']!) - toCents(row['Line discount']!)))
     expect(goods + read('Shipping') + read('Adjustment') + read('Tax')).toBe(read('Total'))
-    expect(read('Total') - read('Credited')).toBe(owed)
+    expect(read('Total')).toBe(owed)
   }
   const staffTexts = texts.length
   await show('/api/admin/events?limit=100')

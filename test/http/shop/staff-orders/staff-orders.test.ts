@@ -220,3 +220,35 @@ test('the forms change a size, its text and the payment method, and undo an exch
   expect(reopening).toEqual([expect.stringMatching(/reopened[^]*From returned items/)])
   expect(reopening[0]).not.toContain('Please pay')
 })
+
+test('the customer learns what a credit, an exchange and its changes leave to pay, and why', async () => {
+  const app = await mailingShop()
+  const { catalog, orders, staffOrders } = app.node
+  const variant = catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id
+  const lamps = (unitPrice: number, quantity = 1) => [{ variant, quantity, unitPrice }]
+  const readLast = async () => (await readMails(app)).at(-1)!.text.replaceAll(/\s+/g, ' ')
+  const draft = { lines: lamps(4_000, 2), contact, paymentMethod: 'bank-transfer' } as const
+  const { id } = await staffOrders.create(draft, 'a', 'Zoë')
+  const lines = [{ line: 0, quantity: 1 }]
+  await orders.change(id, { to: 'credited', lines })
+  expect(await readLast()).toContain('Please pay $49.00')
+  await orders.change(id, { to: 'paid', reference: 'a' })
+  const entry = (await orders.change(id, { to: 'shipped' })).history.length
+  const exchange = await staffOrders.create(
+    { lines: lamps(4_000), exchange: { order: id, lines } },
+    'b',
+    'Zoë',
+  )
+  expect(await readLast()).toContain('credited you $44.00. Please send those items back')
+  const edit = { order: exchange.id, revision: exchange.history.length }
+  await staffOrders.edit({ lines: lamps(3_000), edit }, 'Zoë')
+  expect(await readLast()).toContain('a refund of $11.00 for order S-000001')
+  // A request that staff have declined can be made again.
+  for (const _ of [1, 2]) {
+    await orders.cancel(exchange.user, exchange.id)
+    expect((await orders.get(exchange.id)).order.holds).toEqual(['cancellation-requested'])
+    await orders.releaseHold(exchange.id, 'cancellation-requested')
+  }
+  await orders.change(id, { to: 'voided', entry })
+  expect(await readLast()).toMatch(/\$33.00 is due.* the return for order S-000001 no longer pays/)
+})

@@ -2,13 +2,17 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { listExchanges, listRelated } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { changesMax } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
 import { LedgerShop, prices, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
+import { runReport } from '../../../fixtures/reports.ts'
 import { variantId } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 
@@ -21,9 +25,13 @@ function count(units: readonly string[]): Items {
 
 /** SHIRTS takes 30.00 off shirts, and FREE the shipping. */
 class Shop extends LedgerShop {
-  constructor(pricesIncludeTax = true) {
+  readonly hasGateway: boolean
+  readonly #months: { gross: number }[] = []
+
+  constructor(pricesIncludeTax = true, hasGateway = false) {
     const taxRates = exportingSettings.taxRates.map((rate) => ({ ...rate, shipping: 'taxed' as const }))
     super({ pricesIncludeTax, taxRates, payWithinHours: 48 })
+    this.hasGateway = hasGateway
     const changes = [{ kind: 'collections', id: 'shirts', json: '{"filter":null}', products: ['shirt'] }]
     this.run({
       kind: 'records.write',
@@ -41,7 +49,43 @@ class Shop extends LedgerShop {
   }
 
   sell(items: Items, discountCode?: string): OrderId {
-    return this.change(this.create(items, { discountCode }), 'paid')
+    const id = this.create(items, { discountCode })
+    this.settle(id)
+    return id
+  }
+
+  /** Lets the customer pay what is due for an order and its exchanges, and refunds what the shop owes. */
+  settle(id: OrderId): void {
+    const { payments, orders } = this.voter.shop
+    for (const { id: order } of listRelated(orders.read, this.get(id))) {
+      const amount = this.balance(order)
+      const key = `k${this.voter.index}`
+      if (amount === 0) continue
+      if (!this.hasGateway)
+        this.change(order, { to: amount > 0 ? 'paid' : 'refunded', amount: Math.abs(amount) })
+      else if (amount > 0) {
+        const session = { gateway: 'stripe', provider: 'Stripe', id: key, payment: key, isLive: false }
+        this.run({ kind: 'payment.session', order, session: { ...session, amount, status: 'paid' } })
+      } else {
+        this.run({ kind: 'payment.refund', order, reference: key, amount: -amount })
+        for (const { payment, token, amount: part } of payments.get(order)!.refunds) {
+          const refund = { id: token!, token, amount: part, status: 'succeeded', failure: null } as const
+          this.run({ kind: 'payment.refunds', order, payment, refunds: [refund] })
+        }
+      }
+    }
+  }
+
+  /** Lets the next month begin. Checks that no report of an earlier month has changed, and returns their sum. */
+  endMonth(): number {
+    const read = (index: number) => {
+      const month = new Date(Date.UTC(2026, index)).toISOString().slice(0, 7)
+      return runReport(this.voter.shop, monthReport, { month }).total
+    }
+    expect(this.#months.map((_total, index) => read(index))).toEqual(this.#months)
+    this.#months.push(read(this.#months.length))
+    this.voter.extraTimeMs = Date.UTC(2026, this.#months.length) - Date.UTC(2026, 0)
+    return sum(this.#months.map(({ gross }) => gross))
   }
 
   pack(id: OrderId): OrderId {
@@ -57,7 +101,7 @@ class Shop extends LedgerShop {
     return this.exchange(
       id,
       { [item]: 1 },
-      this.get(id).lines.findIndex(({ variant }) => variant === returned),
+      getCurrent(this.get(id)).lines.find(({ variant }) => variant === returned)!.line,
     )
   }
 
@@ -71,6 +115,7 @@ class Shop extends LedgerShop {
         .sort(),
       discount: sum(sales.map(({ quote }) => quote.discount)),
       balance: sum(all.map((order) => this.balance(order.id))),
+      open: sum(all.map((order) => Math.abs(this.balance(order.id)))),
       billed: sum(all.flatMap((order) => Object.values(this.sumDocuments(order.id)))),
       stock: names.map((name) => this.stock(name)),
       uses: ['QUARTER', 'TEN', 'SHIRTS', 'FREE'].map((code) => this.voter.shop.discounts.get(code)!.uses),
@@ -83,6 +128,7 @@ const code = fc.constantFrom(undefined, 'QUARTER', 'TEN', 'SHIRTS')
 /** A shirt and `old` become `first` and `second`, and the `rest` stays. */
 const change = fc.record({
   isGross: fc.boolean(),
+  hasGateway: fc.boolean(),
   discountCode: code,
   old: item,
   first: item,
@@ -90,9 +136,20 @@ const change = fc.record({
   rest: fc.array(item, { maxLength: 2 }),
 })
 
+/** With net prices, an amount that moves from the shirt to a book saves less tax. */
+const mixedRates = {
+  isGross: false,
+  hasGateway: true,
+  discountCode: 'TEN' as const,
+  old: 'mug',
+  first: 'book',
+  second: 'XL',
+  rest: ['vase'],
+}
+
 test('one edit, two edits and exchanges cost the same, before and after the pick list', () => {
-  const check = fc.property(change, ({ isGross, discountCode, old, first, second, rest }) => {
-    const shop = new Shop(isGross)
+  const check = fc.property(change, ({ isGross, hasGateway, discountCode, old, first, second, rest }) => {
+    const shop = new Shop(isGross, hasGateway)
     const sell = (): OrderId => shop.sell(count(['S', old, ...rest]), discountCode)
     const units = [first, second, ...rest]
     const sumPrices = (list: string[]): number => sum(list.map((name) => prices[name as keyof typeof prices]))
@@ -104,24 +161,31 @@ test('one edit, two edits and exchanges cost the same, before and after the pick
       SHIRTS: Math.min(3_000, shirts),
     }
     const edited = [sell(), shop.pack(sell()), sell(), shop.pack(sell())]
+    const exchanged = [0, 1, 2, 3].map(() => shop.change(sell(), 'shipped'))
+    const [direct, chained, corrected, mistaken] = exchanged as [OrderId, OrderId, OrderId, OrderId]
     for (const id of edited.slice(2)) shop.edit(id, count([first, old, ...rest]))
+    shop.swap(direct, 'S', first)
+    const middle = shop.change(shop.swap(chained, 'S', second), 'shipped')
+    const wrong = shop.swap(corrected, 'S', old)
+    const mistake = shop.swap(mistaken, 'S', second)
+    shop.endMonth()
     for (const id of edited) shop.edit(id, count(units))
-    const exchanged = shop.change(sell(), 'shipped')
-    shop.swap(exchanged, 'S', first)
-    shop.swap(exchanged, old, second)
-    const ways = [...edited, exchanged].map((id) => shop.describe(id))
-    for (const [way, { items, discount, balance }] of ways.entries()) {
-      expect({ items, discount }).toEqual({
-        items: units.toSorted(),
-        discount: values[discountCode ?? 'none'],
-      })
-      // On net prices, each exchange rounds its tax, and does not divide an amount anew among the rates.
-      const isMixed = discountCode === 'TEN' && [old, ...units].includes('book')
-      const slack = isGross || way < edited.length ? 0 : isMixed ? 121 : 1
-      expect(Math.abs(balance - ways[0]!.balance), `way ${way}`).toBeLessThanOrEqual(slack)
+    for (const id of exchanged) shop.swap(id, old, second)
+    shop.swap(middle, second, first)
+    shop.edit(wrong, { [first]: 1 })
+    shop.change(mistake, undo)
+    shop.swap(mistaken, 'S', first)
+    const ways = [...edited, ...exchanged]
+    const { balance, billed } = shop.describe(ways[0]!)
+    for (const [way, id] of ways.entries()) {
+      const wanted = { items: units.toSorted(), discount: values[discountCode ?? 'none'], balance }
+      expect(shop.describe(id), `way ${way}`).toMatchObject({ ...wanted, open: Math.abs(balance) })
+      shop.settle(id)
+      expect(shop.describe(id), `way ${way}`).toMatchObject({ open: 0, billed })
     }
+    expect(shop.endMonth()).toBe(ways.length * billed)
   })
-  fc.assert(check, { numRuns: cases(150, 10) })
+  fc.assert(check, { numRuns: cases(150, 6), examples: [[mixedRates]] })
 })
 
 test('after an action and its inverse, items, balance, documents, stock and uses are as before', () => {
@@ -129,14 +193,15 @@ test('after an action and its inverse, items, balance, documents, stock and uses
   const check = fc.property(
     change,
     other,
-    ({ isGross, discountCode, old, first, second, rest }, otherCode) => {
-      const shop = new Shop(isGross)
+    ({ isGross, hasGateway, discountCode, old, first, second, rest }, otherCode) => {
+      const shop = new Shop(isGross, hasGateway)
       const items = count(['S', old, ...rest])
       const id = shop.sell(items, discountCode)
       const before = shop.describe(id)
       const lines = [{ line: 0, quantity: 1 }]
       const editAndUndo = (): void => {
         shop.edit(id, count(['S', first, second]), { discountCode: otherCode })
+        shop.endMonth()
         shop.edit(id, items, { discountCode: discountCode ?? null })
       }
       const voidReturn = () =>
@@ -153,14 +218,21 @@ test('after an action and its inverse, items, balance, documents, stock and uses
         () => shop.change(shop.swap(id, 'S', first), undo),
         () => shop.change(id, 'shipped'),
         () => shop.change(shop.swap(id, 'S', second), 'cancelled') && voidReturn(),
+        () => {
+          const exchanges = [shop.swap(id, 'S', first), shop.swap(id, old, second)]
+          shop.edit(exchanges[0]!, { [second]: 2 })
+          shop.endMonth()
+          for (const exchange of exchanges) shop.change(exchange, 'cancelled', 'reopened', undo)
+        },
       ]
       for (const [index, step] of steps.entries()) {
         step()
         expect(shop.describe(id), `step ${index}`).toEqual(before)
       }
+      expect(shop.endMonth()).toBe(before.billed)
     },
   )
-  fc.assert(check, { numRuns: cases(100, 5) })
+  fc.assert(check, { numRuns: cases(100, 5), examples: [[mixedRates, null]] })
 })
 
 describe('documents', () => {
@@ -191,11 +263,43 @@ describe('a code', () => {
     shop.edit(id, { mug: 1, S: 1 })
     expect(shop.balance(id)).toBe(4_000)
     expect(() => shop.edit(id, { mug: 1, S: 1 }, { discountCode: null })).toThrow('keeps its code')
-    const voiding = { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry } as const
-    expect(() => shop.change(id, { ...voiding, ignoreLimits: true })).toThrow('more than its amount')
     shop.change(exchange, undo)
     expect(shop.describe(id)).toMatchObject({ balance: 4_000, discount: 3_000 })
     expect(() => shop.change(exchange, 'reopened')).toThrow('was undone')
+  })
+
+  test.for<OrderChange>([{ to: 'reopened' }, { to: 'shipped', hasLeft: true }])(
+    'counts once if a canceled exchange is $to after its share has gone to another item',
+    (revival) => {
+      const shop = new Shop()
+      const id = shop.change(shop.sell({ S: 1, mug: 1 }, 'SHIRTS'), 'shipped')
+      const exchange = shop.change(shop.swap(id, 'S', 'M'), 'cancelled')
+      shop.swap(id, 'mug', 'S')
+      shop.change(exchange, revival)
+      expect(shop.describe(id)).toMatchObject({ items: ['M', 'S'], discount: 3_000, balance: 2_810 })
+    },
+  )
+
+  test.for(['the return never arrives', 'an undone exchange has left'])('counts once if %s', (event) => {
+    const shop = new Shop()
+    const id = shop.change(shop.sell({ S: 1 }, 'SHIRTS'), 'shipped')
+    const exchange = shop.swap(id, 'S', 'M')
+    if (event.endsWith('left')) shop.change(exchange, undo, { to: 'shipped', hasLeft: true })
+    else shop.change(id, { to: 'voided', entry: listExchanges(shop.get(id))[0]!.entry })
+    expect(shop.describe(id)).toMatchObject({ discount: 3_000, open: 4_000, billed: 5_490 })
+    expect(shop.listDocuments(exchange)).toMatchObject([{}, {}, { total: 4_000, amountDue: 4_000 }])
+  })
+
+  test('can make what is left of an exchange free, which stays the customer’s', () => {
+    const shop = new Shop()
+    const value = { type: 'amount', amount: 3_000 } as const
+    shop.run({ kind: 'discount.put', fields: { ...shop.voter.shop.discounts.get('TEN')!, value } })
+    const id = shop.change(shop.sell({ vase: 1 }, 'TEN'), 'shipped')
+    const middle = shop.change(shop.exchange(id, { S: 1, mug: 1 }), 'shipped')
+    const last = shop.swap(middle, 'S', 'mug')
+    expect(shop.describe(id)).toMatchObject({ items: ['mug', 'mug'], balance: -7_000 })
+    shop.edit(last, { S: 1 })
+    expect(shop.describe(id)).toMatchObject({ items: ['S', 'mug'], discount: 3_000 })
   })
 
   test('gives the share of a refunded item only to one that takes its place', () => {
@@ -340,4 +444,22 @@ test('a late payment without an amount is for what the order cost after its edit
   const id = shop.pack(shop.create({ S: 1 }))
   shop.edit(id, { M: 1 })
   expect(shop.balance(shop.change(id, 'cancelled', 'paid'))).toBe(-4_490)
+})
+
+test('the last edit that an order allows can be undone', () => {
+  const shop = new Shop()
+  const id = shop.sell({ S: 1 })
+  while (shop.get(id).history.length < changesMax) shop.edit(id, { S: 1 + (shop.get(id).history.length % 2) })
+  expect(() => shop.edit(id, { mug: 1 })).toThrow('at most 100 changes')
+  shop.edit(id, { S: 1 })
+  expect(shop.balance(shop.change(id, 'cancelled', 'reopened'))).toBe(0)
+  expect(() => shop.edit(id, { S: 2 })).toThrow('at most 100 changes')
+})
+
+test('an item that an edit has removed comes back at its price', () => {
+  const shop = new Shop()
+  const lines = [{ variant: variantId('S'), quantity: 1, unitPrice: 2_500 }]
+  const id = shop.change(shop.create({}, { lines }), 'paid')
+  for (const name of ['XL', 'S', 'mug', 'S']) shop.edit(id, { [name]: 1 })
+  expect(shop.balance(id)).toBe(0)
 })

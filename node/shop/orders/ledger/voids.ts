@@ -3,6 +3,7 @@
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { Credit } from '../../quotes/credits.ts'
 import { sum } from '../../quotes/rounding.ts'
+import { sumGross } from '../../quotes/totals.ts'
 import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
 import type { HistoryEntry, OrderRecord } from '../order.ts'
 import { countUnshipped } from '../shipments/fulfillment.ts'
@@ -53,8 +54,10 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   )
   const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
   const voided = apply(plan)
-  // Items that never came back are worth what they were, whatever has become of the others.
-  const isNeeded = later.some((one) => isShortened(one) || (!exchange && dependsOn(one, credit)))
+  // Items that never came back are worth what they were, unless a later credit was cut in their absence.
+  const isNeeded = later.some((one) =>
+    exchange ? sumGross(one.credit?.unassigned ?? []) < 0 : isShortened(one) || dependsOn(one, credit),
+  )
   if (!isSale(voided.status) || isNeeded)
     return { problem: 'a later change of the order builds on this credit' }
   const earlier = countUnshipped(order)

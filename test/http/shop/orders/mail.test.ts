@@ -124,7 +124,7 @@ test('a credit that settles an order is no payment', async () => {
   const { id } = await order(app)
   await app.node.orders.change(id, { to: 'paid', reference: 'short', amount: 11_200 })
   expect(await app.node.orders.change(id, { to: 'credited', amount: 80 })).toMatchObject({ status: 'paid' })
-  expect(await readMails(app)).toHaveLength(2)
+  expect((await readMails(app)).slice(2)).toMatchObject([{ subject: 'Order S-000001 was changed' }])
 })
 
 test('the confirmation and the shipping notice follow the payment method', async () => {

@@ -14,7 +14,7 @@ test('an order needs an invoice to get a new one, and gets only so many', () => 
   }
   expect(reissue(1)).toMatch(/no such invoice/)
   voter.run({ kind: 'order.invoice', order, shopName: 'Souk' })
-  for (let sequence = 1; sequence <= 50; sequence += 1) reissue(sequence)
-  expect(reissue(51)).toMatch(/\{count\} documents.*"count":100\b/)
+  for (let sequence = 1; sequence <= 125; sequence += 1) reissue(sequence)
+  expect(reissue(126)).toMatch(/\{count\} documents.*"count":250\b/)
   expect(voter.shop.invoices.get('INV-000051')).toMatchObject({ replaces: 'INV-000050' })
 })

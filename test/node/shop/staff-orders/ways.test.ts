@@ -1,5 +1,6 @@
 /** What an order costs does not depend on the steps that led to it, and staff can undo each of them. */
 
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
@@ -82,7 +83,7 @@ class Shop extends LedgerShop {
       const month = new Date(Date.UTC(2026, index)).toISOString().slice(0, 7)
       return runReport(this.voter.shop, monthReport, { month }).total
     }
-    expect(this.#months.map((_total, index) => read(index))).toEqual(this.#months)
+    for (const [index, total] of this.#months.entries()) assert.deepEqual(read(index), total)
     this.#months.push(read(this.#months.length))
     this.voter.extraTimeMs = Date.UTC(2026, this.#months.length) - Date.UTC(2026, 0)
     return sum(this.#months.map(({ gross }) => gross))
@@ -462,4 +463,13 @@ test('an item that an edit has removed comes back at its price', () => {
   const id = shop.change(shop.create({}, { lines }), 'paid')
   for (const name of ['XL', 'S', 'mug', 'S']) shop.edit(id, { [name]: 1 })
   expect(shop.balance(id)).toBe(0)
+})
+
+test('an exchange can be undone after another one has moved a goodwill refund to its tax rate', () => {
+  const shop = new Shop()
+  const id = shop.change(shop.sell({ S: 1, book: 1, mug: 1 }), 'shipped', { to: 'refunded', amount: 300 })
+  const mistake = shop.swap(id, 'S', 'XL')
+  shop.swap(id, 'book', 'vase')
+  shop.change(mistake, undo)
+  expect(shop.describe(id)).toMatchObject({ items: ['S', 'mug', 'vase'], open: 0 })
 })

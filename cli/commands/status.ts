@@ -8,9 +8,9 @@ import { readDataDirectory } from '../host/settings-file.ts'
 import { formatTable } from '../terminal.ts'
 import { waitWithProgress } from '../wait.ts'
 
-function formatRole({ primary, voter, draining }: MemberStatus): string {
+function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
   const role = primary ? 'primary' : voter ? 'voter' : 'member'
-  return draining ? `${role}, draining` : role
+  return [role, preferred && 'preferred', draining && 'draining'].filter(Boolean).join(', ')
 }
 
 function formatStatus({ node, condition, members }: ClusterView): string {

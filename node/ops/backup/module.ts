@@ -66,8 +66,8 @@ export const backupModule = defineModule({
     backup_errors_total: 'Attempts of this node to use the backup bucket that failed.',
     backup_verified_bytes_total: 'Bytes of backups that this node read again to verify them.',
     backup_damages_total: 'Times that this node found the backup damaged, or objects missing.',
-    backups_taken_total: 'Scheduled backups (--backup-every) that this node took.',
-    backups_failed_total: 'Scheduled backups that failed.',
+    backups_taken_total: 'Full and differential backups that this node has written to --backup-to.',
+    backups_failed_total: 'Full and differential backups that failed.',
     backups_incomplete_total: 'Backups that lack images, or the carts of an unresponsive member.',
   },
   create: (core, services, { continuous = null }: BackupPorts) => {

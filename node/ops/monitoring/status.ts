@@ -117,6 +117,7 @@ export class StatusReporter {
       voter: this.#options.primaryTracker.voters().includes(id),
       alive: failureDetector.alive(id),
       primary: this.#options.primaryTracker.primaryForClients() === id,
+      preferred: member.preferred === true,
       draining: member.draining || (info?.draining ?? false),
       replaceable: member.replaceable === true,
       capacity: member.capacity,

@@ -35,6 +35,9 @@ export const memberResponse = responseObject('Member', {
   voter: z.boolean(),
   alive: z.boolean(),
   primary: z.boolean(),
+  preferred: z
+    .boolean()
+    .describe('Whether an operator has chosen it as the primary, so that the role returns to it'),
   draining: z
     .boolean()
     .describe(

@@ -14,6 +14,11 @@ export const slowDelayMsMin = 150
 const slowRatio = 5
 /** How many checks, one per second, a node must fail more than it passes before it counts as slow. */
 const failedChecksMin = 10
+/**
+ * What a passed check counts for between the stalls of a disk, while no peer has a delay. So a disk is slow
+ * if it alone stalls for more than a fifth of the time, as a volume does that spends each new burst credit.
+ */
+const passBetweenStalls = 0.25
 /** An fsync or a request takes a few event loop iterations, so the loop's lag is in it several times. */
 const iterationsPerWait = 4
 /** How long a slow node must be fast before it returns. Each relapse doubles that, up to the maximum. */
@@ -51,6 +56,7 @@ function findCause({ delays, isBusy, peerDelaysMs }: Check, factor: number): Slo
 export class SlownessVerdict {
   #cause: SlowCause | null = null
   #failedChecks = 0
+  #lastFailure: SlowCause | null = null
   #slowAtMs = -Infinity
   #recoveryMs = recovery.minMs
 
@@ -63,7 +69,10 @@ export class SlownessVerdict {
       return this.#cause
     }
     const cause = findCause(check, 1)
-    this.#failedChecks = Math.max(0, this.#failedChecks + (cause === null ? -1 : 1))
+    this.#lastFailure = cause ?? this.#lastFailure
+    const arePeersFast = check.peerDelaysMs.every((delayMs) => delayMs < slowDelayMsMin)
+    const pass = this.#lastFailure === 'disk' && arePeersFast ? passBetweenStalls : 1
+    this.#failedChecks = Math.max(0, this.#failedChecks + (cause === null ? -pass : 1))
     if (this.#failedChecks < failedChecksMin) return null
     const isRelapse = nowMs - this.#slowAtMs < relapseWindowMs
     this.#recoveryMs = isRelapse ? Math.min(recovery.maxMs, 2 * this.#recoveryMs) : recovery.minMs

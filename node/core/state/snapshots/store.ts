@@ -15,10 +15,17 @@ const readersMax = 64
  * afterward.
  */
 const shareableMs = 10_000
+const stallTimeout = { minMs: 20_000, maxMs: 300_000 }
+/** The sender keeps an idle download this much longer than its receiver tries to resume it. */
+const expiryMarginMs = 10_000
+
 /**
- * A snapshot download expires after this idle time. Until then the receiver can resume it after a reconnect.
+ * Returns how long a download that has run for `spentMs` may stall before it is given up. It is about what
+ * starting over would cost. The limit bounds how long the sender's log can't be compacted.
  */
-const readerIdleMs = 30_000
+export function getStallTimeoutMs(spentMs: number): number {
+  return Math.min(Math.max(spentMs, stallTimeout.minMs), stallTimeout.maxMs)
+}
 
 type StoredSnapshot = {
   readonly kind: CopyKind
@@ -39,7 +46,9 @@ type Reader = {
   readonly id: string
   readonly member: MemberId
   readonly snapshot: StoredSnapshot
-  hasRead: boolean
+  /** The monotonic time of the last read, or null before the first. */
+  readAtMs: number | null
+  hasReadAll: boolean
   cancel: CancelTimer
 }
 type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; readonly creationMs: number }
@@ -98,21 +107,27 @@ export class SnapshotStore {
       const { snapshot } = existing
       const source = await snapshot.creation
       const isRecent = this.#options.clock.monotonicMs() - snapshot.createdAtMs < shareableMs
-      if (kind === 'catalog' ? isRecent && !existing.hasRead : source.applied.index >= index)
+      if (kind === 'catalog' ? isRecent && existing.readAtMs === null : source.applied.index >= index)
         return { id: existing.id, source, creationMs: snapshot.createdAtMs - snapshot.startedAtMs }
       this.close(existing.id)
     }
     if (this.#readers.size >= readersMax) throw tooMany()
     const snapshot = (kind === 'backup' ? undefined : this.#findShareable(kind)) ?? this.#create(kind)
     const id = Buffer.from(this.#options.random.bytes(12)).toString('hex')
-    const reader: Reader = { id, member, snapshot, hasRead: false, cancel: () => undefined }
+    const reader: Reader = {
+      id,
+      member,
+      snapshot,
+      readAtMs: null,
+      hasReadAll: false,
+      cancel: () => undefined,
+    }
     snapshot.readers += 1
     this.#readers.set(id, reader)
     try {
       const source = await snapshot.creation
-      // Start the download's idle timer only after the snapshot exists, since creating it can exceed
-      // `readerIdleMs`.
-      if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
+      // Start the download's idle timer only after the snapshot exists, since creating it can take longer.
+      this.keepAlive(id)
       return { id, source, creationMs: snapshot.createdAtMs - snapshot.startedAtMs }
     } catch (error) {
       this.close(id)
@@ -128,10 +143,13 @@ export class SnapshotStore {
     const reader = this.#readers.get(id)
     if (reader === undefined || reader.member !== member)
       throw new SoukError('not-found', 'no such snapshot is open for you')
-    reader.hasRead = true
+    reader.readAtMs = this.#options.clock.monotonicMs()
     this.keepAlive(id)
     const source = await reader.snapshot.creation
-    return await source.read(offset, sizeBytesMax)
+    const bytes = await source.read(offset, sizeBytesMax)
+    reader.hasReadAll ||= offset + bytes.length >= source.sizeBytes
+    if (reader.hasReadAll) this.keepAlive(id)
+    return bytes
   }
 
   /** Resets the reader's idle timer. */
@@ -139,7 +157,7 @@ export class SnapshotStore {
     const reader = this.#readers.get(id)
     if (reader === undefined) return
     reader.cancel()
-    reader.cancel = this.#scheduleExpiry(id)
+    reader.cancel = this.#scheduleExpiry(reader)
   }
 
   /** Closes a reader, and deletes the snapshot if it was the last one. */
@@ -201,9 +219,10 @@ export class SnapshotStore {
     })
   }
 
-  #scheduleExpiry(id: string): CancelTimer {
+  #scheduleExpiry({ id, snapshot, readAtMs, hasReadAll }: Reader): CancelTimer {
     if (this.#options.clock.isStopped) throw new SoukError('internal', 'this node is stopping')
-    return this.#options.clock.timer(readerIdleMs, () => this.close(id))
+    const spentMs = readAtMs === null || hasReadAll ? 0 : readAtMs - snapshot.createdAtMs
+    return this.#options.clock.timer(getStallTimeoutMs(spentMs) + expiryMarginMs, () => this.close(id))
   }
 }
 

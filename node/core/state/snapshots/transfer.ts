@@ -12,7 +12,7 @@ import type { RpcRouter } from '../../network/rpc.ts'
 import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { SnapshotKind } from './copy.ts'
-import type { SnapshotStore } from './store.ts'
+import { getStallTimeoutMs, type SnapshotStore } from './store.ts'
 
 const chunkOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 /** First chunk size of a snapshot download. It doubles after a fast response and halves after a slow one. */
@@ -23,10 +23,6 @@ const quickChunkMs = 1_000
  * same snapshot instead of starting another.
  */
 const openTimeoutMs = 30_000
-/**
- * The receiver aborts a download after this long without progress, shortly before the sender would expire it.
- */
-const stallTimeoutMs = 20_000
 const retryDelayMs = 250
 /**
  * Timeout after which the primary repeats its request to install a snapshot. A running download is not
@@ -49,7 +45,13 @@ const keepAliveMs = 10_000
 
 /** A snapshot that a peer has opened for this node. */
 type Offer = { readonly snapshot: string; readonly sizeBytes: number }
-type Receiving = { readonly kind: SnapshotKind; readonly snapshot: string; readonly ended: Promise<void> }
+type Receiving = {
+  readonly kind: SnapshotKind
+  readonly snapshot: string
+  readonly ended: Promise<void>
+  /** Whether the primary has offered another snapshot, which waits for this one to end. */
+  isSuperseded?: true
+}
 
 type SnapshotTransferOptions = Environment & {
   rpc: RpcRouter
@@ -240,34 +242,39 @@ export class SnapshotTransfer {
   /** Streams a snapshot that a member has opened for this node. */
   async *read(from: MemberId, snapshot: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
     const { clock, limits } = this.#options
+    const startedMs = clock.monotonicMs()
     let chunkSizeBytes = 0
     for (let offset = 0; offset < sizeBytes;) {
       chunkSizeBytes = Math.min(Math.max(chunkSizeBytes, chunkSizeBytesMin), limits.snapshotChunkSizeBytes)
       const sentAtMs = clock.monotonicMs()
-      const bytes = await this.#fetchChunk(from, {
-        snapshot,
-        offset,
-        sizeBytesMax: Math.floor(chunkSizeBytes),
-      })
-      chunkSizeBytes *= clock.monotonicMs() - sentAtMs < quickChunkMs ? 2 : 0.5
+      const request = { snapshot, offset, sizeBytesMax: Math.floor(chunkSizeBytes) }
+      const bytes = await this.#fetchChunk(from, request, sentAtMs - startedMs)
+      chunkSizeBytes = bytes.length * (clock.monotonicMs() - sentAtMs < quickChunkMs ? 2 : 0.5)
       if (bytes.length === 0) throw new SoukError('internal', 'the snapshot ended early')
       yield bytes
       offset += bytes.length
     }
   }
 
-  /** Fetches one chunk, retrying with jitter for up to `stallTimeoutMs`. */
-  async #fetchChunk(from: MemberId, request: RequestOf<typeof snapshotReadRpc>): Promise<Uint8Array> {
+  /** Fetches the next chunk of a download that has run for `spentMs`, and retries with jitter. */
+  async #fetchChunk(
+    from: MemberId,
+    first: RequestOf<typeof snapshotReadRpc>,
+    spentMs: number,
+  ): Promise<Uint8Array> {
     const { clock, rpc, logger, random } = this.#options
-    const untilMs = clock.monotonicMs() + stallTimeoutMs
-    for (;;) {
+    const startedMs = clock.monotonicMs()
+    // The link may have become too slow for the size that it has carried so far.
+    const retry = { ...first, sizeBytesMax: Math.min(first.sizeBytesMax, chunkSizeBytesMin) }
+    for (let request = first; ; request = retry) {
       if (clock.isStopped) throw new SoukError('internal', 'this node is stopping')
       try {
         const { bytes } = await rpc.request(from, snapshotReadRpc, request, chunkOptions)
         return Buffer.from(bytes, 'base64')
       } catch (error) {
         const isExpired = isSoukError(error) && error.code === 'not-found'
-        if (isExpired || clock.monotonicMs() > untilMs) throw error
+        const timeoutMs = getStallTimeoutMs(this.#receiving?.isSuperseded === true ? 0 : spentMs)
+        if (isExpired || clock.monotonicMs() - startedMs > timeoutMs) throw error
         logger.debug({ from, offset: request.offset, reason: String(error) }, 'retrying a snapshot chunk')
       }
       await pause(clock, retryDelayMs * (0.5 + random.next()))
@@ -286,8 +293,10 @@ export class SnapshotTransfer {
       shop.diverged() !== null
     const holdMs = catalogPauseMs + 2 * request.creationMs
     this.#catalogPause = { by: from, untilMs: this.#options.clock.monotonicMs() + holdMs }
-    while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot)
+    while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot) {
+      this.#receiving.isSuperseded = true
       await this.#receiving.ended.catch(() => undefined)
+    }
     if (!isNeeded()) {
       this.#catalogPause = null
       return

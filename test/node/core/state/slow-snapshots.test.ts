@@ -66,18 +66,40 @@ test('the versions after a catalog snapshot are retained while it is made and in
   await cluster.run(pulled)
 })
 
-test('a snapshot arrives over a link that is too slow for a chunk of the largest size', async () => {
+test.for([0, 500_000])('a snapshot arrives over a link that is slow from byte %i on', async (slowFrom) => {
   const { cluster, from, to } = await startVoterAndNonVoter()
   const { snapshotStore } = from.parts.snapshots
-  const sizeBytes = 600_000
+  const sizeBytes = 1_800_000
   snapshotStore.read = async (_member, _id, offset, sizeBytesMax) => {
     const bytes = new Uint8Array(Math.min(sizeBytesMax, sizeBytes - offset))
     // 50 kB a second.
-    await pause(from.parts.clock, bytes.length / 50)
+    if (offset >= slowFrom) await pause(from.parts.clock, bytes.length / 50)
     return bytes
   }
   const chunks = await cluster.run(Array.fromAsync(to.parts.snapshots.read(from.id, 'id', sizeBytes)))
   expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
+})
+
+test('a long download resumes after a minute without its link', async () => {
+  const { cluster, from, to } = await startVoterAndNonVoter()
+  const { shop, clock } = from.parts
+  const source = await cluster.run(shop.snapshot('catalog'))
+  // The download takes two minutes.
+  const read = async (offset: number): Promise<Uint8Array> => {
+    await pause(clock, 2_000)
+    return await source.read(offset, Math.ceil(source.sizeBytes / 60))
+  }
+  vi.spyOn(shop, 'snapshot').mockResolvedValue({ ...source, read })
+  await cluster.runFor(11_000)
+  const before = installed(to)
+  const pulled = to.parts.snapshots.pullCatalog(from.id)
+  await cluster.runFor(90_000)
+  cluster.network.partition([[from.id], [to.id]])
+  await cluster.runFor(60_000)
+  expect(installed(to)).toBe(before)
+  cluster.network.heal()
+  await cluster.run(pulled)
+  expect(installed(to)).toBe(before + 1)
 })
 
 test('a new voter gets a slowly made full snapshot while the catalog and the log move on', async () => {

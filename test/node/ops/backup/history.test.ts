@@ -7,6 +7,7 @@ import { createKey, formatStem, listBucket } from '../../../../node/ops/backup/b
 import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
 import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
 import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
+import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { extendGenerations, findForkIndex } from '../../../../node/util/generations.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'
@@ -15,7 +16,7 @@ import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/h
 import type { Host } from '../../../sim/machines/host.ts'
 import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
-import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
+import { addPoster, listKeys, restore, sell, sellAndCopy, startShop, waitForCopy } from './bucket-shop.ts'
 
 /** Returns the function that boots the host from its present disk. */
 function takeSnapshot(host: Host): () => void {
@@ -143,6 +144,28 @@ test('jobs wait for a bucket that is down at the start, but not for good', async
   expect(host.parts.log.mayRunJobs()).toBe(false)
   await cluster.fastForward(130_000)
   expect(host.parts.log.mayRunJobs()).toBe(true)
+})
+
+test('a snapshot does not cancel an order whose payment only the bucket has', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const seller = { name: 'Kiln', address: '2 Market Street' }
+  await cluster.run(host.api.quotes.configure({ ...initialCheckoutSettings, seller, payWithinHours: 1 }))
+  const { id } = await sellAndCopy(cluster)
+  const boot = takeSnapshot(host)
+  await cluster.run(host.api.orders.change(id, { to: 'paid', reference: 'transfer' }))
+  await waitForCopy(cluster)
+  const invoices = host.stores.shop.invoices.listNumbers(id)
+  expect(invoices).toHaveLength(1)
+  host.kill()
+  await cluster.runFor(dayMs / 12)
+  bucket.findFault = () => 'down'
+  boot()
+  await cluster.runFor(150_000)
+  expect(host.stores.shop.orders.get(id)!.status).toBe('placed')
+  bucket.findFault = () => null
+  await cluster.poll('it has caught up', () => cluster.primary?.stores.shop.orders.get(id)?.status === 'paid')
+  expect(host.stores.shop.invoices.listNumbers(id)).toEqual(invoices)
 })
 
 test('a process that resumes a day later begins a generation', async () => {

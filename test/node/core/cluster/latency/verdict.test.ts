@@ -35,6 +35,16 @@ test('a few slow seconds each minute change nothing', () => {
   expect(new Set(verdicts)).toEqual(new Set([null]))
 })
 
+test('a disk that stalls for a third of the time is slow, unless its peers stall too', () => {
+  const stallMs = (second: number): number => (second % 12 < 4 ? 3_000 : 2)
+  const alone = judge(600, (second) => toCheck({ disk: stallMs(second) }))
+  expect(new Set(alone.slice(60))).toEqual(new Set(['disk']))
+  const inTurn = judge(600, (second) =>
+    toCheck({ disk: stallMs(second) }, [stallMs(second + 4), stallMs(second + 8)]),
+  )
+  expect(new Set(inTurn)).toEqual(new Set([null]))
+})
+
 test('a node near the limit stays out', () => {
   const verdicts = judge(600, (second) => toCheck({ disk: second % 60 < 30 ? 200 : 120 }))
   expect(new Set(verdicts.slice(10))).toEqual(new Set(['disk']))

@@ -17,8 +17,8 @@ export const retainedEntriesMax = 200_000
  * that it cannot fill other members' disks.
  */
 export const retainedSizeBytesMax = 256 * 1024 * 1024
-/** The maximum number of bytes that one compaction deletes. */
-export const stepSizeBytesMax = 4 * 1024 * 1024
+/** The maximum number of bytes that one compaction deletes. Commits wait while SQLite overwrites them. */
+export const stepSizeBytesMax = 1024 * 1024
 
 /** The state of the log that compaction depends on. */
 export type LogExtent = {

@@ -354,13 +354,15 @@ export class RaftDriver {
   }
 
   #runDueCommands(): Evaluation[] {
-    const { evaluator, stores } = this.#options
+    const { evaluator, stores, transport } = this.#options
     const requests = this.#batcher.listDue()
     if (requests.length === 0) return []
     if (this.#raft.role !== 'primary' || this.#raft.isTransferring || this.halted !== null) {
       this.#batcher.rejectAll(this.diskFull ?? noPrimary('this node is not the primary'))
       return []
     }
+    // The results of the last batch leave first, so that the others answer their users while this one runs.
+    for (const voter of this.config.voters) transport.flush(voter)
     try {
       const restart = stores.shop.pendingRestart()
       if (restart === null) return evaluator.evaluate(requests, this.#raft)

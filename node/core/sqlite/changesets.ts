@@ -82,7 +82,10 @@ export class Changesets {
   #written: Map<string, Map<Value, RowKey>> | null = null
   /** During `tentatively`, the changes that the rollback will undo. */
   #tentative: TableChanges[] | null = null
-  readonly #readers = new Map<string, { readonly sql: string; readonly columns: string }>()
+  /** The tables in which the last `tentatively` has updated or deleted a row, and not only added some. */
+  readonly overwrittenTables = new Set<string>()
+  /** By feature level and table. */
+  readonly #readers = new Map<number, Map<string, { readonly sql: string; readonly columns: string }>>()
   readonly #putSql = new Map<string, string>()
 
   constructor(connection: Connection, tables: TableSchemas, triggers: readonly Trigger[]) {
@@ -104,6 +107,7 @@ export class Changesets {
   tentatively(work: () => void): void {
     this.#prepareCapture()
     this.#tentative = []
+    this.overwrittenTables.clear()
     try {
       this.#connection.rolledBack(work)
       for (const changes of this.#tentative) this.#resetCaches(changes)
@@ -212,7 +216,8 @@ export class Changesets {
 
   /** The query's last value says whether the row uses a column above `level`. */
   #getReader(table: string, level: number) {
-    return this.#readers.getOrInsertComputed(`${table} ${level}`, () => {
+    const readers = this.#readers.getOrInsertComputed(level, () => new Map())
+    return readers.getOrInsertComputed(table, () => {
       const schema = this.#tables[table]!
       const names = schema.columns.filter((column) => column.level <= level).map(({ name }) => name)
       if (names.length === 0) throw notAtLevel(table)
@@ -227,15 +232,18 @@ export class Changesets {
   #prepareCapture(): void {
     if (this.#canCapture) return
     const { database } = this.#connection
-    database.function('note_key', { varargs: true }, (number, ...key) => {
-      const keys = this.#written?.getOrInsertComputed(this.#names[number as number]!, () => new Map())
-      keys?.set(identify(key as RowKey), key as RowKey)
+    database.function('note_key', { varargs: true }, (number, isOld, ...key) => {
+      if (this.#written === null) return null
+      const table = this.#names[number as number]!
+      this.#written.getOrInsertComputed(table, () => new Map()).set(identify(key as RowKey), key as RowKey)
+      if (isOld === 1) this.overwrittenTables.add(table)
       return null
     })
     const rowsByEvent = { INSERT: ['new.'], UPDATE: ['old.', 'new.'], DELETE: ['old.'] }
     const statements = this.#names.flatMap((table, number) =>
       Object.entries(rowsByEvent).map(([event, rows]) => {
-        const notes = rows.map((row) => `note_key(${number}, ${quote(this.#tables[table]!.key, row)})`)
+        const { key } = this.#tables[table]!
+        const notes = rows.map((row) => `note_key(${number}, ${row === 'old.'}, ${quote(key, row)})`)
         return `CREATE TEMP TRIGGER IF NOT EXISTS capture_${event}_${number} AFTER ${event} ON "${table}"
           BEGIN SELECT ${notes.join()}; END;`
       }),

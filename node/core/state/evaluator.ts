@@ -84,7 +84,8 @@ export class Evaluator implements CommandEvaluator {
       this.#noteError(running, error)
       if (evaluations.length === 0) return this.evaluate(requests, log)
     }
-    for (const dropped of droppedFields.find(earlier.flat(), written))
+    const replacing = written.filter(({ table }) => changesets.overwrittenTables.has(table))
+    for (const dropped of droppedFields.find(earlier.flat(), replacing))
       this.#options.logger.warn(dropped, 'a write drops a field of another release')
     return evaluations
   }

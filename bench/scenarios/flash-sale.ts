@@ -132,7 +132,12 @@ const noRefusals = { refusalsPerSecond: Number.NaN, entriesPerRefusal: Number.Na
 export const flashSale = defineScenario({
   cluster: { nodes: 3 },
   figures: {
-    plainPerSecond: { name: 'plain orders', unit: '/s', ratio: { min: 0.9 } },
+    plainPerSecond: {
+      name: 'plain orders',
+      unit: '/s',
+      ratio: { min: 0.9 },
+      ratioToFixedBase: { min: 0.85 },
+    },
     plainCpuMs: { name: 'CPU time of a plain order', unit: 'ms', ratio: noise.cost },
     salePerSecond: { name: 'flash-sale orders', unit: '/s' },
     saleCpuMs: { name: 'CPU time of a flash-sale order', unit: 'ms' },

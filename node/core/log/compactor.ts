@@ -44,6 +44,9 @@ export class Compactor {
   /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
   step({ index, config }: AppliedState, progress: ReadonlyMap<MemberId, MemberProgress>): void {
     const { stores, oldestRead, logger, limits } = this.#options
+    // An entry that stays cached for a second reaches V8's old generation, and causes full collections.
+    const active = [...progress.values()].filter(({ recentActive }) => recentActive)
+    stores.log.evictBefore(Math.min(index, ...active.map(({ matchIndex }) => matchIndex)))
     const durableIndex = Math.min(index, this.#durable.index)
     const isDurable = durableIndex > stores.log.snapshotIndex()
     const through = planCompaction(stores, isDurable ? durableIndex : index, progress, oldestRead(), limits)

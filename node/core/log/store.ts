@@ -229,6 +229,11 @@ export class LogStore implements LogReader {
     return this.#connection.pendingRestart()
   }
 
+  /** Drops the entries before `index` from memory. A later read gets them from the disk. */
+  evictBefore(index: LogIndex): void {
+    this.#tail.dropThrough(index - 1)
+  }
+
   compact(index: LogIndex, term: Term, config: RaftConfig, durability?: Durability): void {
     if (index <= this.#snapshot.index) return
     assert(index <= this.#lastIndex, 'only entries that exist are dropped')

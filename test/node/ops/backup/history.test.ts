@@ -149,7 +149,7 @@ test('jobs wait for a bucket that is down at the start, but not for good', async
 test('a snapshot does not cancel an order whose payment only the bucket has', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!
-  const seller = { name: 'Kiln', address: '2 Market Street', taxId: '' }
+  const seller = { name: 'Kiln', address: '2 Market Street', taxId: '', note: '' }
   await cluster.run(host.api.quotes.configure({ ...initialCheckoutSettings, seller, payWithinHours: 1 }))
   const { id } = await sellAndCopy(cluster)
   const boot = takeSnapshot(host)

@@ -1,10 +1,11 @@
 import type { z } from '@hono/zod-openapi'
-import { getCurrent, type CurrentItems } from '../../../node/shop/orders/ledger/current.ts'
+import { getCurrent, type CurrentItems, deductCredits } from '../../../node/shop/orders/ledger/current.ts'
 import {
   countReturned,
   getCashLedger,
   getRemainder,
-  listCurrentEntries,
+  getEditedTotal,
+  listStoredCredits,
 } from '../../../node/shop/orders/ledger/ledger.ts'
 import { isVoided } from '../../../node/shop/orders/ledger/references.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
@@ -42,12 +43,9 @@ type Row = {
 }
 type Accounts = ReturnType<typeof computeAccounts>
 
-/** The rows have `deducted` all stored credits, so `credited` and `returned` are those of a cancellation. */
+/** `credited` and `returned` leave out what the rows have `deducted` already. */
 function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentItems) {
   const ledger = getCashLedger(order)
-  const credits = listCurrentEntries(order).flatMap(({ status, credit }) =>
-    status === 'edited' ? [] : (credit ?? []),
-  )
   const returned = countReturned(order)
   const shipped = countShipped(order)
   return {
@@ -56,8 +54,7 @@ function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentIte
     taxes: allocateTaxes(quote),
     credited: ledger.credited - order.total + total,
     creditedTax: sumTax(quote.taxes) - sumTax(getRemainder(order).taxes),
-    deducted: sum(credits.map((credit) => credit.total)),
-    deductedTax: sumTax(credits.flatMap(({ taxes }) => taxes)),
+    deducted: getEditedTotal(order) - total,
     returned: lines.map(({ line, quantity }) => returned[line]! - order.lines[line]!.quantity + quantity),
     shipped: lines.map(({ line }) => shipped[line]),
   }
@@ -168,12 +165,12 @@ const columns: Columns<Row> = {
   'Exchange offset': amountColumn(({ offset }) => offset),
   Adjustment: amountColumn(({ quote }) => getAdjustment(quote)),
   Deducted: amountColumn(({ deducted }) => deducted),
-  'Deducted tax': amountColumn(({ deductedTax }) => deductedTax),
 }
 
-function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {
+function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCurrent: boolean): Row[] {
   const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
-  const items = getCurrent(order)
+  const edited = order.history.findLastIndex(({ status }) => status === 'edited') + 1
+  const items = isCurrent ? getCurrent(order) : deductCredits(order, listStoredCredits(order, edited))
   const lines = items.lines.length === 0 ? [undefined] : items.lines
   const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
   const accounts = order.number === null ? null : computeAccounts(order, items)
@@ -187,14 +184,14 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row
  */
 export async function exportOrders(
   { shop, context }: AppRequest,
-  { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
+  { format, decimalMark, items, ...query }: z.output<typeof orderExportQuery>,
 ): Promise<Response> {
   const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()
   const toText = (order: OrderRecord): string =>
     format === 'csv'
-      ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone), decimalMark)
+      ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone, items === 'current'), decimalMark)
       : `${JSON.stringify(serializeOrder(order, currency))}\n`
   const read = async (cursor: string): Promise<OrderPage> => {
     const page = await shop.node.orders.list({ ...filter, cursor })

@@ -185,7 +185,13 @@ export const reportQuery = exportQuery.extend({
 })
 
 /** The query of the order export. */
-export const orderExportQuery = orderFilterQuery.extend(reportQuery.shape)
+export const orderExportQuery = orderFilterQuery.extend({
+  ...reportQuery.shape,
+  items: z
+    .enum(['ordered', 'current'])
+    .default('ordered')
+    .describe('For CSV: the items as they were placed or last edited, or what later credits have left'),
+})
 
 /** The response schema of a credit. */
 export const creditResponse = responseObject('Credit', {

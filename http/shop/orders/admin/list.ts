@@ -336,6 +336,6 @@ export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
   adminPage('orders:read').get('/admin/orders/:id/neighbor', goToNeighbor),
   adminPage('finances:read').get('/admin/orders/export', (visit) =>
-    exportOrders(visit, checkQuery(nonEmptyQuery(visit.context), orderExportQuery)),
+    exportOrders(visit, checkQuery({ items: 'current', ...nonEmptyQuery(visit.context) }, orderExportQuery)),
   ),
 ]

@@ -79,7 +79,7 @@ test('the pages, e-mails and exports of orders with random histories add up, and
   }
   for (const { id } of (await orders.list({ limit: 200 })).items)
     for (const page of ['', '/refund', '/edit', '/exchange']) await show(`/admin/orders/${id}${page}`)
-  const csv = await show('/api/admin/orders/export?format=csv')
+  const csv = await show('/admin/orders/export?format=csv')
   const rows = parse<Record<string, string>>(csv, { columns: true, bom: true })
   const sales = (await orders.list({ limit: 200 })).items.filter(({ status }) => isSale(status))
   for (const order of sales) {

@@ -105,18 +105,16 @@ test('a refund shows its amount first, applies once, and appears for shopper and
   expect(toPlainText(own.text)).toMatch(/Paid \$310.89 Refunded \$135.69[^]*Refunded: \$135.69/)
   const csv = await fetchFrom(app, '/api/admin/orders/export', { headers: asAdmin })
   const whole = {
-    Total: '175.20',
-    Discount: '17.90',
-    Shipping: '0.00',
-    Tax: '15.93',
+    Discount: '30.90',
+    Shipping: '5.00',
+    Tax: '27.81',
     Paid: '310.89',
     Refunded: '135.69',
-    Credited: '0.00',
-    Deducted: '135.69',
+    Credited: '135.69',
   }
   expect(parse(csv.text, { columns: true })).toMatchObject([
-    { ...whole, 'Line discount': '13.00', 'Line tax rate': '10', 'Line quantity': '1' },
-    { 'Line number': '2', 'Line tax': '4.36', 'Deducted tax': '11.88', 'Amount due': '0.00' },
+    { ...whole, 'Line discount': '26.00', 'Line tax rate': '10', 'Line tax': '23.40', 'Line returned': '1' },
+    { 'Line number': '2', 'Line tax': '4.41', 'Credited tax': '11.88', 'Amount due': '0.00' },
   ])
 })
 

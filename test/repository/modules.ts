@@ -217,6 +217,7 @@ export const pureFiles = [
   'ops/monitoring/health',
   'ops/monitoring/replication-issues',
   'shop/orders/changes/apply-change',
+  'shop/orders/changes/apply-invoice',
   'shop/orders/changes/apply-metadata',
   'shop/orders/review/apply-review',
   'shop/orders/changes/deletion',

@@ -162,7 +162,7 @@ function join(parts: readonly Part[]): Part[] {
   return joined
 }
 
-/** Returns the lines of which the last edit has left nothing. They come back at their price, which undoes it. */
+/** Returns the lines that the last edit has removed. They come back at their price, which undoes it. */
 function listRemoved(order: OrderRecord): Line[] {
   const last = order.history.findLastIndex(isStaffEdit)
   const kept = new Set(getCurrent(order).lines.map(({ variant }) => variant))

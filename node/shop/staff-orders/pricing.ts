@@ -316,7 +316,7 @@ export function priceDraft(
   return { ...rest, items, targets: [...rest.lines.keys()], keepsLines: false, credit: undefined }
 }
 
-/** Returns the quote of an exchange, less the earlier refunds that have shortened the `credit` for its return. */
+/** Returns an exchange's quote, less the earlier refunds that have shortened its return's `credit`. */
 export function deductShortfall(totals: Quote, credit: Credit): Quote {
   const goods = restate(totals, { lines: totals.lines, shipping: [] })
   const values = totals.lines.map(({ amount, discount }) => amount - discount)

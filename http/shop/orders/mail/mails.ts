@@ -127,7 +127,7 @@ function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly 
   ]
 }
 
-/** Like `forOrder`. For an exchange, `compose` also gets the order that it replaces, and those before that. */
+/** Like `forOrder`. For an exchange, `compose` also gets the order that it replaces, and earlier ones. */
 export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
   return async (shop, event) => {
     const earlier: OrderRecord[] = []

@@ -68,8 +68,8 @@ export function sumHeld(orders: readonly OrderRecord[]): number {
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []
   /**
-   * Returns an order's balance after the offsets of its exchanges, but without its own. `returned` is the value
-   * of what came back for it, and `offered` is the most that its own offset can be.
+   * Returns an order's balance after the offsets of its exchanges, but without its own. `returned` is the
+   * value of what came back for it, and `offered` is the most that its own offset can be.
    */
   const settle = (order: OrderRecord, returned = 0, offered = 0): number => {
     const { paid, refunded, credited } = getExpectedCash(order)

@@ -84,8 +84,8 @@ function withRounding(order: OrderRecord, amount: number): OrderRecord | null {
 }
 
 /**
- * Returns the orders `after` a change, with the tax of the first that has any rounded so that the change costs
- * what it would in one order. Each order rounds its own tax, which would otherwise leave a cent.
+ * Returns the orders `after` a change, with the tax of the first that has any rounded so that the change
+ * costs what it would in one order. Each order rounds its own tax, which would otherwise leave a cent.
  * @param priced The orders whose items decide that cost, if those of `after` have a further deduction.
  */
 export function alignTax(

@@ -125,7 +125,7 @@ export function computeCodeValue(
   return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
 }
 
-/** Returns the covered lines of the first of the related orders, as placed or as its last refund left them. */
+/** Returns the covered lines of the first related order, as placed or as its last refund left them. */
 export function listAgreed(read: ReadOrder, order: OrderRecord): HeldLine[] {
   const first = findFirst(read, order)
   return listHeld(getOrderAtRevision(first, (listRefunds(first).at(-1) ?? 0) + 1))
@@ -160,10 +160,10 @@ export function divideByRate(
 }
 
 /**
- * Returns each line's share of a discount. The lines `beside` keep theirs if the `own` ones can take the rest,
- * because a change means a new invoice.
- * @param precedents With net prices, what a discount saves depends on its tax rate, so each rate then gets its
- * exact part; see `divideByRate`. Null ignores the rates.
+ * Returns each line's share of a discount. The lines `beside` keep theirs if the `own` ones can take the
+ * rest, because a change means a new invoice.
+ * @param precedents With net prices, what a discount saves depends on its tax rate, so each rate then gets
+ * its exact part; see `divideByRate`. Null ignores the rates.
  */
 export function divideCode(
   whole: number,

@@ -77,7 +77,7 @@ class Shop extends LedgerShop {
     }
   }
 
-  /** Lets the next month begin. Checks that no report of an earlier month has changed, and returns their sum. */
+  /** Ends a month. Checks that no report of an earlier month has changed, and returns their sum. */
   endMonth(): number {
     const read = (index: number) => {
       const month = new Date(Date.UTC(2026, index)).toISOString().slice(0, 7)

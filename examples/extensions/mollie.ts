@@ -12,7 +12,9 @@ import type {
   GatewayRefund,
   GatewayResponse,
   GatewaySession,
+  NoticePage,
   PaymentGateway,
+  Recipient,
 } from 'souk/gateway'
 
 type Money = { currency: string; value: string }
@@ -34,6 +36,14 @@ type Chargeback = {
   reversedAt: string | null
   reason?: { description: string } | null
 }
+/** A refund or a chargeback in the list of the whole account. */
+type Change = {
+  id: string
+  paymentId: string
+  createdAt: string
+  status?: string
+  reversedAt?: string | null
+}
 type List<Name extends string, Item> = {
   _embedded: Record<Name, Item[]>
   _links: { next: { href: string } | null }
@@ -46,6 +56,7 @@ const failures: Record<number, GatewayFailure> = {
   403: 'forbidden',
   404: 'missing',
   422: 'rejected',
+  429: 'rate-limited',
 }
 /** Any other status, such as `pending`, is a payment under way. */
 const sessionStatuses: Record<string, GatewaySession['status']> = {
@@ -74,7 +85,8 @@ function toNotices(payment: Payment): GatewayNotice[] {
   if (status !== 'paid') return []
   const hasChanged = [amountRefunded, amountChargedBack].some((money) => Number(money?.value ?? 0) !== 0)
   const session = { kind: 'session', id, ...toOwner(payment) } as const
-  return hasChanged ? [session, { kind: 'payment', payment: id }] : [session]
+  const version = `${amountRefunded?.value} ${amountChargedBack?.value}`
+  return hasChanged ? [session, { kind: 'payment', payment: id, version }] : [session]
 }
 
 function toSession(host: GatewayHost, payment: Payment): GatewaySession {
@@ -88,7 +100,15 @@ function toSession(host: GatewayHost, payment: Payment): GatewaySession {
 function toRefund(host: GatewayHost, { id, status: name, amount, metadata }: Refund): GatewayRefund {
   const status = refundStatuses[name] ?? 'pending'
   const failure = status === 'failed' ? name : null
-  return { id, token: metadata?.soukToken ?? null, amount: host.fromDecimal(amount.value), status, failure }
+  const refund = { id, token: metadata?.soukToken ?? null, amount: host.fromDecimal(amount.value), status }
+  // Mollie queues a refund until the balance covers it.
+  return { ...refund, failure, ...(name === 'queued' && { turn: 'merchant', reason: 'insufficient funds' }) }
+}
+
+function toAddress({ name, line1, line2, ...place }: Recipient): object {
+  const [givenName, ...rest] = name.split(' ')
+  const parts = { givenName, familyName: rest.join(' '), streetAndNumber: line1, streetAdditional: line2 }
+  return Object.fromEntries(Object.entries({ ...parts, ...place }).filter(([, part]) => part !== ''))
 }
 
 function createApi(host: GatewayHost) {
@@ -130,13 +150,14 @@ function createSessionMethods(host: GatewayHost) {
         throw host.error('currency', `no payment method of this Mollie profile takes ${code}`)
     },
 
-    async createSession({ shop, order, amount, title, paidUrl, unpaidUrl }, key) {
+    async createSession({ shop, order, amount, title, recipient, paidUrl, unpaidUrl }, key) {
       const payment = {
         amount: toMoney(amount),
         description: title,
         redirectUrl: paidUrl,
         cancelUrl: unpaidUrl,
         metadata: { soukShop: shop, soukOrder: order },
+        ...(recipient && { shippingAddress: toAddress(recipient) }),
         // Mollie refuses a URL that it can't reach.
         ...(host.webhookUrl === null ? {} : { webhookUrl: host.webhookUrl }),
       }
@@ -158,11 +179,28 @@ function createSessionMethods(host: GatewayHost) {
   } satisfies Partial<PaymentGateway>
 }
 
+/** Lists the account's chargebacks, and then its refunds. The cursor is the path of the next page. */
+async function listChanges(host: GatewayHost, sinceMs: number, cursor: string | null): Promise<NoticePage> {
+  const name = cursor?.startsWith('/refunds') ? 'refunds' : 'chargebacks'
+  const page = (await createApi(host).get(cursor ?? '/chargebacks?limit=250')) as List<typeof name, Change>
+  const { _embedded: list, _links: links } = page
+  const toMs = ({ reversedAt, createdAt }: Change): number => Date.parse(reversedAt ?? createdAt)
+  const recent = list[name].filter((one) => toMs(one) >= Math.max(sinceMs, host.nowMs() - listedMs))
+  const notices = recent.map(({ id, paymentId: payment, status = '', reversedAt }): GatewayNotice => {
+    if (name === 'chargebacks') return { kind: 'dispute', id, payment, version: reversedAt ?? '' }
+    return { kind: 'payment', payment, change: { id, status: refundStatuses[status] ?? 'pending' } }
+  })
+  const more = links.next && recent.length === list[name].length && new URL(links.next.href).search
+  const nextList = name === 'chargebacks' ? '/refunds?limit=250' : null
+  return { notices, newestMs: Math.max(0, ...recent.map(toMs)), next: more ? `/${name}${more}` : nextList }
+}
+
 function create(host: GatewayHost): PaymentGateway {
   const { isLive, send, read, get, toMoney } = createApi(host)
   return {
     isLive,
     ...createSessionMethods(host),
+    listChanges: (sinceMs, cursor) => listChanges(host, sinceMs, cursor),
 
     async createRefund({ payment, amount, token }, key) {
       const refund = { amount: toMoney(amount), metadata: { soukToken: token } }

@@ -42,12 +42,19 @@ export function findIsoCurrency(code: string): Currency | null {
 }
 
 /**
+ * ISO 4217 gives these two decimal places, but nobody pays a fraction: PayPal refuses one in HUF and TWD, and
+ * Stripe in MGA. Without digits, every discount, tax and refund is rounded to an amount that can be paid.
+ */
+const wholeCurrencies = new Set(['HUF', 'MGA', 'TWD'])
+
+/**
  * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. The
  * digits of a withdrawn code are a guess, which is never stored: `checkCurrencyFlag` accepts such a code only
  * for an existing shop.
  */
 export function initialCurrency(code: string | null): Currency {
   const chosen = code ?? defaultCurrencyCode
+  if (wholeCurrencies.has(chosen)) return { code: chosen, digits: 0 }
   return findIsoCurrency(chosen) ?? { code: chosen, digits: 2 }
 }
 

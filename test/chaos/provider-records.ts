@@ -10,6 +10,7 @@ export type LedgerEntry = {
   readonly by: string
   readonly reference: string
   readonly amount: number
+  readonly isChargeback?: true | undefined
 }
 
 /** A payment or refund at a provider. */
@@ -20,14 +21,18 @@ export type ProviderTransfer = {
   readonly amount: number
 }
 
-/** A refund at a provider. */
-export type ProviderRefund = ProviderTransfer & { readonly status: string }
+/** A refund at a provider. One that `isAgreed` has settled a dispute, and the shop has not requested it. */
+export type ProviderRefund = ProviderTransfer & { readonly status: string; readonly isAgreed?: boolean }
 
 /** The providers' books and the shop's. */
 export type PaymentRecord = {
   /** The payments that succeeded. */
   readonly payments: readonly ProviderTransfer[]
   readonly refunds: readonly ProviderRefund[]
+  /** All have ended. The amount is what each has taken. */
+  readonly disputes: readonly ProviderTransfer[]
+  /** The orders that have the hold `disputed`, without exchanges, which inherit it. */
+  readonly held: readonly string[]
   /** The entries about payments and refunds. */
   readonly entries: readonly LedgerEntry[]
   /** How many events met each fault, and how many deliveries got 200 and 500. */

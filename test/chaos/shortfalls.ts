@@ -33,6 +33,7 @@ function* findProviderShortfalls(history: History, isLong: boolean): Generator<s
       if (record.payments.every((one) => one.gateway !== gateway)) yield `no payment was made at ${gateway}`
       if (record.refunds.every((one) => one.gateway !== gateway)) yield `no refund was made at ${gateway}`
     }
+    if (isLong && record.disputes.length === 0) yield 'no payment was disputed'
     for (const what of ['dropped', 'doubled', 'delayed', 'reordered', 'accepted'] as const)
       if (isLong && record.webhooks[what] === 0) yield `no webhook of a provider was ${what}`
   }

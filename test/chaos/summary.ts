@@ -122,6 +122,8 @@ function providerRow(history: History): Row {
   return {
     payments: paid?.payments.length ?? 0,
     refunds: paid?.refunds.length ?? 0,
+    disputes: paid?.disputes.length ?? 0,
+    chargebacks: paid?.disputes.filter(({ amount }) => amount > 0).length ?? 0,
     ...Object.fromEntries(webhooks),
     orders: mail?.orders.length ?? 0,
     confirmations: mail?.confirmations.length ?? 0,

@@ -4,12 +4,12 @@ import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, startShop } from '../fixtures/shop.ts'
 
 const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
-const price = { amount: 499_050, currency: 'HUF', digits: 2 }
+const price = { amount: 499_050, currency: 'PKR', digits: 2 }
 
-async function startForintShop() {
-  const { app } = await startShop({ nodeConfig: { currency: 'HUF' }, http })
+async function startRupeeShop() {
+  const { app } = await startShop({ nodeConfig: { currency: 'PKR' }, http })
   const body =
-    'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\nlamp,Lamp,currency,HUF,LAMP,4990.50'
+    'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\nlamp,Lamp,currency,PKR,LAMP,4990.50'
   await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
   return app
 }
@@ -20,7 +20,7 @@ function findAmounts(value: unknown): unknown[] {
 }
 
 test('every amount in the API names its digits', async () => {
-  const app = await startForintShop()
+  const app = await startRupeeShop()
   const { token } = await guest(app)
   const cart = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
   const order = await fetchFrom(app, '/api/orders', {
@@ -48,20 +48,20 @@ test('every amount in the API names its digits', async () => {
     for (const amount of amounts) expect([price, { ...price, amount: 0 }]).toContainEqual(amount)
   }
   const { json } = await fetchFrom(app, '/api/products/lamp')
-  expect(json['variants']?.[0]?.['options']).toEqual({ currency: 'HUF' })
+  expect(json['variants']?.[0]?.['options']).toEqual({ currency: 'PKR' })
 })
 
 test('pages, structured data, filters and the CSV export use the stored digits', async () => {
-  const app = await startForintShop()
+  const app = await startRupeeShop()
   const { text } = await fetchFrom(app, '/products/lamp')
-  expect(text).toMatch(/HUF\s4,990\.50/)
+  expect(text).toMatch(/PKR\s4,990\.50/)
   expect(text).toContain('"price":"4990.50"')
   expect((await fetchFrom(app, '/?from=4990&to=4991')).text).toContain('/products/lamp')
   expect((await fetchFrom(app, '/api/admin/export', { headers: asAdmin })).text).toContain(',4990.50,')
 })
 
 test('a price with other digits than the shop’s is refused', async () => {
-  const app = await startForintShop()
+  const app = await startRupeeShop()
   const put = async (digits: number) => {
     const json = { title: 'Lamp', variants: [{ sku: 'LAMP', price: { ...price, digits } }] }
     return await fetchFrom(app, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json })

@@ -55,8 +55,12 @@ describe('the repository', () => {
     const contract = 'node/shop/payments/gateway.ts'
     expect(analyzeFile(contract).imports).toEqual([])
     expect(read(contract)).not.toMatch(/^(export )?(const|function|class) /m)
-    const { imports } = analyzeFile('node/process/payment-gateways/paypal.ts')
-    expect(imports).toMatchObject([{ target: contract, typeOnly: true }])
+    const own = files.filter((path) => path.startsWith('node/process/payment-gateways/paypal'))
+    expect(own).not.toEqual([])
+    for (const path of own) {
+      const foreign = analyzeFile(path).imports.filter(({ target }) => !own.some((one) => one === target))
+      expect(foreign).toMatchObject([{ target: contract, typeOnly: true }])
+    }
   })
 
   test('names no package registry and no machine-specific path', () => {

@@ -26,11 +26,19 @@ export type ReturnUrls = { readonly paidUrl: string; readonly unpaidUrl: string 
 
 const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs }
 
-/** The claims of a token: order id (`o`), expiry (`e`), and the order's `emailChangeIndex` (`c`). */
-const claimsSchema = z.object({ o: orderIdSchema, e: z.int(), c: z.int().optional() })
+/** A token's order id (`o`), expiry (`e`), the order's `emailChangeIndex` (`c`), and `sharesAddress` (`a`). */
+const claimsSchema = z.object({
+  o: orderIdSchema,
+  e: z.int(),
+  c: z.int().optional(),
+  a: z.literal(true).optional(),
+})
 
 /** What a token is bound to. */
-type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'>
+type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'> & {
+  /** Lets a `payment` token give the shipping address to the provider, whose page may show it. */
+  readonly sharesAddress?: true | undefined
+}
 /** What a valid token grants. Check it against the order with `isCurrentLink`. */
 type LinkClaims = LinkTarget & { readonly scope: LinkScope }
 
@@ -75,11 +83,16 @@ export class OrderLinks {
   }
 
   /** Returns a token for an order. The same `issuedAtMs` gives the same token on every node. */
-  sign(scope: LinkScope, { id, emailChangeIndex }: LinkTarget, issuedAtMs = this.#now()): string {
+  sign(
+    scope: LinkScope,
+    { id, emailChangeIndex, sharesAddress }: LinkTarget,
+    issuedAtMs = this.#now(),
+  ): string {
     return signToken(this.#signer, scope, {
       o: id,
       e: Math.floor(issuedAtMs) + lifetimesMs[scope],
       c: emailChangeIndex,
+      a: sharesAddress,
     })
   }
 
@@ -104,7 +117,8 @@ export class OrderLinks {
   verify(token: string): LinkClaims | null {
     for (const scope of ['order', 'payment'] as const) {
       const { success, data } = claimsSchema.safeParse(verifyToken(this.#signer, scope, token))
-      if (success && data.e > this.#now()) return { scope, id: data.o, emailChangeIndex: data.c }
+      if (success && data.e > this.#now())
+        return { scope, id: data.o, emailChangeIndex: data.c, sharesAddress: data.a }
     }
     return null
   }

@@ -26,7 +26,14 @@ const orderFields = [
   'reason',
   'exchangeFor',
 ] as const
-const paymentFields = ['payment', 'paymentMethod', 'payBy', 'confirmBy', 'isPaymentProcessing'] as const
+const paymentFields = [
+  'payment',
+  'paymentMethod',
+  'payBy',
+  'confirmBy',
+  'isPaymentProcessing',
+  'isShopperActionNeeded',
+] as const
 const lineFields = [
   'variant',
   'sku',

@@ -337,6 +337,12 @@ export const orderResponse = responseObject('Order', {
     .literal(true)
     .optional()
     .describe('A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile'),
+  isShopperActionNeeded: z
+    .literal(true)
+    .optional()
+    .describe(
+      'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
+    ),
   holds: z
     .array(z.enum(holdSchema.options))
     .optional()

@@ -2,7 +2,10 @@ import { z } from '@hono/zod-openapi'
 import { instructionsLengthMax } from '../../../node/shop/orders/payment-methods.ts'
 import {
   connectionSchema,
+  disputeSchema,
+  getChargedBack,
   nodeGatewaysSchema,
+  turnSchema,
   type PaymentRecord,
 } from '../../../node/shop/payments/payment.ts'
 import { bankAccountSchema } from '../../../node/util/bank-account.ts'
@@ -19,8 +22,12 @@ import { respondWithOrder } from '../orders/serializers.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
+const wait = {
+  turn: z.enum(turnSchema.options).optional().describe('Who must act next, if the provider says so'),
+  reason: z.string().optional().describe('As the provider gives it'),
+}
 const ordersField = z.array(
-  z.object({ ...source, order: z.string(), number: z.string(), amount: moneyResponse }),
+  z.object({ ...source, ...wait, order: z.string(), number: z.string(), amount: moneyResponse }),
 )
 
 const backlogField = z
@@ -29,6 +36,11 @@ const backlogField = z
     pendingRefunds: ordersField,
     failedRefunds: ordersField.describe('Orders that still owe the money of a failed refund'),
     openDisputes: ordersField,
+    unclearPayments: ordersField.describe(
+      'Orders on hold because of money that the provider has not explained',
+    ),
+    waitingPayments: ordersField.describe('Payments that the merchant must accept or review at the provider'),
+    testPayments: ordersField.describe('Payments in test mode that are not refunded'),
     unmatchedPayments: z
       .array(
         z.object({
@@ -74,6 +86,7 @@ const recordFields = {
       isLive: z.boolean(),
       status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
       payment: z.string().nullable().describe('The provider’s id of the payment'),
+      ...wait,
     }),
   ),
   refunds: z.array(
@@ -83,6 +96,7 @@ const recordFields = {
       amount: moneyResponse,
       status: z.enum(['requested', 'pending', 'succeeded', 'failed']),
       failure: z.string().nullable(),
+      ...wait,
       isRecorded: z.boolean().describe('Whether the order’s history has it'),
     }),
   ),
@@ -91,8 +105,13 @@ const recordFields = {
       id: z.string(),
       payment: z.string(),
       amount: moneyResponse,
-      status: z.enum(['open', 'lost', 'won']),
+      status: z
+        .enum(disputeSchema.shape.status.options)
+        .describe('`refunded`: settled by an agreed refund. `unclear`: nothing is booked for it yet'),
       reason: z.string(),
+      chargedBack: moneyResponse.describe('What it has taken, without holds, fees and refunds'),
+      turn: wait.turn,
+      isRefundable: z.boolean().optional().describe('Whether the provider allows a refund while it is open'),
     }),
   ),
 }
@@ -108,6 +127,9 @@ async function readStatus({ node }: AppContext, only?: string) {
     pendingRefunds: keep(all.pendingRefunds),
     failedRefunds: keep(all.failedRefunds),
     openDisputes: keep(all.openDisputes),
+    unclearPayments: keep(all.unclearPayments),
+    waitingPayments: keep(all.waitingPayments),
+    testPayments: keep(all.testPayments),
     unmatchedPayments: keep(all.unmatchedPayments),
   }
   const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
@@ -121,7 +143,8 @@ async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
   const sessions = record.sessions?.filter(({ gateway }) => gateway === (only ?? gateway)) ?? []
   const isOwn = ({ payment }: { payment: string }): boolean => sessions.some((one) => one.payment === payment)
   const refunds = record.refunds?.filter(isOwn).map((one) => ({ ...one, isRecorded: one.recorded !== null }))
-  const body = { sessions, refunds: refunds ?? [], disputes: record.disputes?.filter(isOwn) ?? [] }
+  const disputes = record.disputes?.filter(isOwn).map((one) => ({ ...one, chargedBack: getChargedBack(one) }))
+  const body = { sessions, refunds: refunds ?? [], disputes: disputes ?? [] }
   return encode(recordResponse, body, node.catalog.currency())
 }
 

@@ -9,7 +9,7 @@ import { orderNotices, orderCards } from '../orders/slots.ts'
 import { gatewayRoutes, paymentMethodRoutes } from './admin-api.ts'
 import { gatewayProblems } from './admin/gateways.ts'
 import { paymentPages } from './admin/methods.ts'
-import { disputeNotices, withdrawRefundsPage, gatewayCard } from './admin/order-card.ts'
+import { gatewayNotices, withdrawRefundsPage, gatewayCard } from './admin/order-card.ts'
 import { onlinePayments } from './providers.ts'
 import { paymentRoutes } from './store-api.ts'
 import { footerBrands, payPages } from './storefront.ts'
@@ -28,7 +28,7 @@ export const paymentsFeature = defineFeature({
   menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: msg('Payments') }],
   assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
   fills: [
-    orderNotices.fill({ position: 10, permission: 'orders:read', render: disputeNotices }),
+    orderNotices.fill({ position: 10, permission: 'orders:read', render: gatewayNotices }),
     orderCards.fill({ permission: 'finances:read', render: gatewayCard }),
     gatewayProblems,
     onlinePayments,

@@ -1,5 +1,6 @@
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { GatewayDefinition } from '../../../node/shop/payments/gateway.ts'
+import { needsDelivery } from '../../../node/shop/orders/shipments/fulfillment.ts'
+import type { GatewayDefinition, Recipient } from '../../../node/shop/payments/gateway.ts'
 import { paymentPageId } from '../../../node/shop/payments/payment.ts'
 import { hourMs } from '../../../node/util/durations.ts'
 import type { Services } from '../../core/context.ts'
@@ -27,6 +28,14 @@ function createPaymentPage({ node }: Services, pageUrl: string, links: OrderLink
   }
 }
 
+/** Returns who gets an order's parcel, or null if none is delivered or the address is incomplete. */
+function toRecipient(order: OrderRecord): Recipient | null {
+  const { name, address = '', postalCode = '', city = '', region = '', country } = order.contact ?? {}
+  const [line1, ...rest] = address.split('\n').flatMap((line) => line.trim() || [])
+  if (!needsDelivery(order) || !name || !line1 || !country) return null
+  return { name, line1, line2: rest.join(', '), postalCode, city, region, country }
+}
+
 function createGatewayProvider(
   { node, branding }: Services,
   gateway: GatewayDefinition,
@@ -38,8 +47,10 @@ function createGatewayProvider(
     name: gateway.name,
     brands: gateway.brands,
     isOffered: (amount) => gateways.listOffered(amount).includes(gateway),
-    start: async (order) => {
+    start: async (order, sharesAddress) => {
       const { id, number, contact } = order
+      const whole = sharesAddress && contact === undefined ? (await node.orders.get(id)).order : order
+      const shipping = { recipient: toRecipient(whole), addressChangeIndex: whole.addressChangeIndex }
       const { i18n } = branding
       // Rounded, so that a retry at another node has the same URLs, and so the same idempotency key.
       const urls = links.returnUrls(
@@ -49,7 +60,14 @@ function createGatewayProvider(
       )
       const title = i18n.t('order.titleNumber', { number: number ?? '' })
       const paidUrl = `${urls.paidUrl}&from=gateway`
-      const page = { ...urls, paidUrl, title, email: contact?.email || null, locale: i18n.locale }
+      const page = {
+        ...urls,
+        ...shipping,
+        paidUrl,
+        title,
+        email: contact?.email || null,
+        locale: i18n.locale,
+      }
       return (await gateways.startCheckout(id, page, gateway.id)) ?? paidUrl
     },
   }

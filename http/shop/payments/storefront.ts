@@ -37,7 +37,7 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider?: Pay
     </section>`
   if (provider === undefined) return { title, body: page(html`<p>${payButtons(shop, order)}</p>`) }
   try {
-    const url = await provider.start(order)
+    const url = await provider.start(order, access.link?.sharesAddress ?? true)
     const content = html`<p>${i18n.t('pay.onward')}</p>
       <p><a role="button" class="pay" href="${url}">${i18n.t('pay.now')}</a></p>`
     return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
@@ -68,7 +68,10 @@ export const payPages = [
       return seeOther(shop, orderPath(access, '', { new: 'true' }))
     const offered = listOfferedProviders(shop, getAmountDue(order))
     const wanted = context.req.query('gateway') ?? (offered.length === 1 ? offered[0]!.id : null)
-    const provider = offered.find(({ id }) => id === wanted)
+    // Any gateway leads to the payment that the shopper has begun.
+    const provider = order.isShopperActionNeeded
+      ? getPaymentProviders(shop)[0]
+      : offered.find(({ id }) => id === wanted)
     return withoutReferrer(access, await forwardView(shop, access, provider))
   }),
 ]

@@ -133,7 +133,7 @@ function checkPayment(shop: AppContext): string | null {
   const [testing] = shop.node.gateways.listInTestMode()
   if (testing !== undefined)
     return t(
-      '{provider} is in test mode: test payments mark orders as paid, but no money moves. Switch to your live key.',
+      '{provider} is in test mode: test payments mark orders as paid, but no money moves. They count in your books, so refund them, and then switch to your live key.',
       { provider: testing.name },
     )
   if (shop.node.payments.listMethods().length > 0) return null

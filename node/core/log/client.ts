@@ -63,6 +63,8 @@ export class LogClient {
    * expired.
    */
   #won = { term: 0, exclusiveFromMs: Infinity }
+  /** The last three members that this node knew as the primary, oldest first. */
+  #primaries: readonly MemberId[] = []
 
   constructor(options: LogClientOptions) {
     this.#options = options
@@ -72,6 +74,9 @@ export class LogClient {
       whilePrimary: (primary, response) => this.#whilePrimary(primary, response),
     })
     options.primaryTracker.changed.on(() => {
+      const primary = options.primaryTracker.primary()
+      if (primary !== null && primary.id !== this.#primaries.at(-1))
+        this.#primaries = [...this.#primaries.slice(-2), primary.id]
       for (const wakeUp of this.#wakeUps) wakeUp()
       this.changed.emit()
     })
@@ -138,6 +143,17 @@ export class LogClient {
     const absent = voters.filter((id) => !failureDetector.alive(id))
     const isSpare = voters.length - absent.length - 1 > voters.length / 2
     return isSpare || absent.every((id) => (failureDetector.lastSeenMs(id) ?? Infinity) >= restartWaitMs)
+  }
+
+  /**
+   * Like `mayRunJobs`, for a job that a failover must not delay, such as recording a payment. It waits only
+   * if the last two primaries have both just gone, so that the job does not end a third.
+   */
+  mayRunUrgentJobs(): boolean {
+    const { failureDetector } = this.#options
+    const hasJustGone = (id: MemberId): boolean =>
+      !failureDetector.alive(id) && (failureDetector.lastSeenMs(id) ?? Infinity) < restartWaitMs
+    return this.isPrimary() && this.#primaries.filter(hasJustGone).length < 2
   }
 
   /**

@@ -17,43 +17,31 @@ import type {
   NewSession,
   NoticePage,
   PaymentGateway,
+  Recipient,
+  Turn,
   Webhook,
 } from '../../shop/payments/gateway.ts'
+import {
+  findCapture,
+  isHeld,
+  listPayments,
+  parseOwner,
+  readAmount,
+  reversedEvent,
+  toDisputeNotices,
+  toNotices,
+  toRefund,
+  toWords,
+  type Capture,
+  type Dispute,
+  type Event,
+  type Link,
+  type Money,
+  type Order,
+  type Refund,
+} from './paypal-objects.ts'
+import { isHold, isKnownRefund, readStatement } from './paypal-statement.ts'
 
-type Money = { currency_code: string; value: string }
-type Link = { rel: string; href: string }
-type Refund = {
-  id: string
-  status: string
-  status_details?: { reason?: string }
-  amount: Money
-  custom_id?: string
-  invoice_id?: string
-  create_time?: string
-  links?: Link[]
-}
-type Order = {
-  id: string
-  status: string
-  links?: Link[]
-  purchase_units: {
-    custom_id?: string
-    amount: Money
-    payments?: { captures?: { id: string; status: string; amount: Money }[]; refunds?: Refund[] }
-  }[]
-}
-type Dispute = {
-  dispute_id: string
-  status: string
-  reason: string
-  create_time: string
-  update_time?: string
-  dispute_amount: Money
-  dispute_outcome?: { outcome_code?: string; amount_refunded?: Money }
-  disputed_transactions?: { seller_transaction_id?: string }[]
-}
-type Capture = { custom_id?: string; supplementary_data?: { related_ids?: { order_id?: string } } }
-type Event = { event_type?: string; create_time: string; resource?: object }
 type Problem = {
   name?: string
   message?: string
@@ -70,14 +58,24 @@ const currencies = new Set(
 const domesticCurrencies = new Set(['BRL', 'CNY', 'MYR'])
 /** ISO 4217 has two decimal places for HUF and TWD, and PayPal has none. */
 const wholeCurrencies = new Set(['HUF', 'JPY', 'TWD'])
-/** A refund from the dashboard inherits the `custom_id` of its order, so a token needs a mark. */
-const markPattern = /^souk-refund\.[\w-]+\.(.{1,100})$/
 /** The issues which say that another request has done the same, or is doing it. */
 const repeatedIssues = /_IN_PROGRESS$|^DUPLICATE_/
 const eventsKeptMs = 30 * 24 * 3_600_000
 const eventsPath = '/v1/notifications/webhooks-events'
-const reversedEvent = 'PAYMENT.CAPTURE.REVERSED'
-const disputesMax = 5
+const disputesPath = '/v1/customer/disputes'
+/** PayPal refuses a time that is more than 180 days ago. */
+const disputesKeptMs = 179 * 24 * 3_600_000
+/** The most disputes that one call reads by their ids. */
+const disputesMax = 20
+const cachedDisputesMax = 10_000
+const transactionIdPattern = /^[0-9A-Z]{17}$/
+/** The reasons for a pending capture that PayPal does not end by itself. */
+const pendingTurns: Record<string, Turn> = {
+  INTERNATIONAL_WITHDRAWAL: 'merchant',
+  RECEIVING_PREFERENCE_MANDATES_MANUAL_ACTION: 'merchant',
+  UNILATERAL: 'merchant',
+  VERIFICATION_REQUIRED: 'merchant',
+}
 const captureStatuses: Record<string, GatewaySession['status']> = {
   COMPLETED: 'paid',
   PARTIALLY_REFUNDED: 'paid',
@@ -91,11 +89,6 @@ const orderStatuses: Record<string, GatewaySession['status']> = {
   COMPLETED: 'processing',
   VOIDED: 'expired',
 }
-const refundStatuses: Record<string, GatewayRefund['status']> = {
-  COMPLETED: 'succeeded',
-  FAILED: 'failed',
-  CANCELLED: 'failed',
-}
 const failures: Record<number, GatewayFailure> = {
   400: 'rejected',
   401: 'unauthorized',
@@ -103,6 +96,7 @@ const failures: Record<number, GatewayFailure> = {
   404: 'missing',
   409: 'server-error',
   422: 'rejected',
+  429: 'rate-limited',
 }
 const signatureHeaders = ['auth_algo', 'cert_url', 'transmission_id', 'transmission_sig', 'transmission_time']
 
@@ -122,43 +116,32 @@ function parseCredentials({ secrets, error }: GatewayHost) {
   return { mode, basic: btoa(`${id}:${secret}`), webhookId: values.get('webhook-id') }
 }
 
-function parseOwner(customId = ''): { shop: string; order: string } {
-  const [, shop = '', order = ''] = /^souk\.([\w-]+)\.([\w-]+)$/.exec(customId) ?? []
-  return { shop, order }
+function toShipping({ name, line1, line2, postalCode, city, region, country }: Recipient) {
+  const parts = Object.entries({
+    address_line_1: line1,
+    address_line_2: line2,
+    admin_area_2: city,
+    admin_area_1: region,
+    postal_code: postalCode,
+    country_code: country,
+  })
+  const address = Object.fromEntries(parts.filter(([, part]) => part !== ''))
+  return { type: 'SHIPPING', name: { full_name: name }, address }
 }
 
-/** Returns the id of the capture that a refund or a reversal belongs to. */
-function findCapture({ links = [] }: Refund): string | undefined {
-  return /\/captures\/([\w-]+)$/.exec(links.find(({ rel }) => rel === 'up')?.href ?? '')?.[1]
+function readCapture(capture: Capture): Pick<GatewaySession, 'status' | 'turn' | 'reason'> {
+  // The money of a capture that a dispute holds has arrived.
+  const status = isHeld(capture) ? 'paid' : (captureStatuses[capture.status] ?? 'processing')
+  const reason = capture.status_details?.reason
+  if (status === 'paid' || reason === undefined) return { status }
+  if (status === 'failed') return { status, reason: toWords(reason) }
+  return { status, reason: toWords(reason), turn: pendingTurns[reason] ?? 'provider' }
 }
 
-function toDisputeStatus({ status, dispute_outcome: outcome }: Dispute): GatewayDispute['status'] {
-  if (status !== 'RESOLVED') return 'open'
-  // With `RESOLVED_WITH_PAYOUT`, PayPal pays the buyer and the seller keeps the money.
-  return ['RESOLVED_BUYER_FAVOUR', 'ACCEPTED'].includes(outcome?.outcome_code ?? '') ? 'lost' : 'won'
-}
-
-function toNotices({ event_type: type = '', resource = {} }: Event): GatewayNotice[] {
-  if (type === 'CHECKOUT.ORDER.APPROVED') {
-    const { id, purchase_units: units } = resource as Partial<Order>
-    return id === undefined ? [] : [{ kind: 'session', id, ...parseOwner(units?.[0]?.custom_id) }]
-  }
-  if (/^PAYMENT\.CAPTURE\.(COMPLETED|PENDING|DECLINED|DENIED)$/.test(type)) {
-    const { custom_id: owner, supplementary_data: data } = resource as Capture
-    const id = data?.related_ids?.order_id
-    return id === undefined ? [] : [{ kind: 'session', id, ...parseOwner(owner) }]
-  }
-  if (/^PAYMENT\.(CAPTURE\.(REFUNDED|REVERSED)|REFUND\.\w+)$/.test(type)) {
-    const refund = resource as Refund
-    const payment = findCapture(refund)
-    const status = type === reversedEvent ? 'lost' : (refundStatuses[refund.status] ?? 'pending')
-    return payment === undefined ? [] : [{ kind: 'payment', payment, change: { id: refund.id, status } }]
-  }
-  if (!type.startsWith('CUSTOMER.DISPUTE.')) return []
-  const dispute = resource as Dispute
-  const change = { id: dispute.dispute_id, status: toDisputeStatus(dispute) }
-  const payments = (dispute.disputed_transactions ?? []).flatMap((one) => one.seller_transaction_id ?? [])
-  return payments.slice(0, disputesMax).map((payment) => ({ kind: 'payment', payment, change }))
+/** Returns the cursor of a list's next page. It is only the query, so that the token goes to no other host. */
+function findNext(links: readonly Link[], items: readonly object[]): string | null {
+  const next = links.find(({ rel }) => rel === 'next')?.href
+  return next === undefined || items.length === 0 ? null : new URL(next).search
 }
 
 function describe({ status, json }: GatewayResponse): string {
@@ -182,6 +165,8 @@ class PayPalGateway implements PaymentGateway {
   readonly #host: GatewayHost
   readonly #credentials: ReturnType<typeof parseCredentials>
   readonly #apiUrl: string
+  /** The payments of each dispute, which never change. */
+  readonly #disputed = new Map<string, string[]>()
   #token: { readonly value: string; readonly untilMs: number } | null = null
   #tokenRequest: Promise<string> | null = null
 
@@ -243,13 +228,6 @@ class PayPalGateway implements PaymentGateway {
     return value === null || !currencies.has(currency.code) ? null : { currency_code: currency.code, value }
   }
 
-  #toAmount({ currency_code: code, value }: Money): number {
-    const { currency, error, fromDecimal } = this.#host
-    if (code !== currency.code) throw error('rejected', `PayPal reports an amount in ${code}`)
-    // A reversal may have a negative amount.
-    return fromDecimal(value.replace('-', ''))
-  }
-
   #toSession({ id, status, links = [], purchase_units: [unit] }: Order): GatewaySession {
     const owner = parseOwner(unit!.custom_id)
     const captures = unit!.payments?.captures ?? []
@@ -257,19 +235,11 @@ class PayPalGateway implements PaymentGateway {
     return {
       id,
       ...owner,
-      amount: owner.shop === '' ? 0 : this.#toAmount((capture ?? unit!).amount),
-      status: capture ? (captureStatuses[capture.status] ?? 'processing') : (orderStatuses[status] ?? 'open'),
+      amount: owner.shop === '' ? 0 : readAmount(this.#host, (capture ?? unit!).amount),
+      ...(capture ? readCapture(capture) : { status: orderStatuses[status] ?? 'open' }),
       url: links.find(({ rel }) => rel === 'payer-action' || rel === 'approve')?.href ?? null,
       payment: capture?.id ?? null,
     }
-  }
-
-  #toRefund({ id, status: name, status_details: details, amount, ...marks }: Refund): GatewayRefund {
-    const status = refundStatuses[name] ?? 'pending'
-    const [, token = null] =
-      markPattern.exec(marks.custom_id ?? '') ?? markPattern.exec(marks.invoice_id ?? '') ?? []
-    const failure = status === 'failed' ? (details?.reason ?? name).toLowerCase() : null
-    return { id, token, amount: this.#toAmount(amount), status, failure }
   }
 
   async verify(): Promise<void> {
@@ -296,16 +266,17 @@ class PayPalGateway implements PaymentGateway {
     if (amount === null) throw this.#host.error('amount', 'PayPal can’t charge this amount')
     // A refund inherits it, and may then have no colon.
     const owner = `souk.${session.shop}.${session.order}`
+    const shipping = session.recipient && { shipping: toShipping(session.recipient) }
     const context = {
       // The order has its address already, and the shopper must not choose another one here.
-      shipping_preference: 'NO_SHIPPING',
+      shipping_preference: session.recipient === null ? 'NO_SHIPPING' : 'SET_PROVIDED_ADDRESS',
       user_action: 'PAY_NOW',
       return_url: session.paidUrl,
       cancel_url: session.unpaidUrl,
     }
     const body = {
       intent: 'CAPTURE',
-      purchase_units: [{ amount, custom_id: owner, description: session.title.slice(0, 127) }],
+      purchase_units: [{ amount, custom_id: owner, description: session.title.slice(0, 127), ...shipping }],
       payment_source: { paypal: { experience_context: context } },
     }
     const order = this.#read<Order>(await this.#send('/v2/checkout/orders', JSON.stringify(body), key))
@@ -326,7 +297,9 @@ class PayPalGateway implements PaymentGateway {
     // A capture's response lacks fields of the order, and a refusal may only mean that it is captured.
     const session = this.#toSession(this.#read<Order>(await this.#send(`/v2/checkout/orders/${id}`)))
     const isDeclined = isRefusal(response) && !hasIssue(response, /^ORDER_ALREADY_CAPTURED$/)
-    return isDeclined && session.payment === null ? { ...session, status: 'failed', url: null } : session
+    if (!isDeclined || session.payment !== null) return session
+    const reason = toWords((response.json as Problem | undefined)?.details?.[0]?.issue ?? 'declined')
+    return { ...session, status: 'failed', url: null, reason }
   }
 
   async createRefund({ payment, amount, token }: NewRefund, key: string): Promise<GatewayRefund> {
@@ -338,15 +311,14 @@ class PayPalGateway implements PaymentGateway {
     const body = { amount: money, custom_id: mark, invoice_id: mark }
     const response = await this.#send(`/v2/payments/captures/${payment}/refund`, JSON.stringify(body), key)
     if (isRefusal(response)) return refused(describe(response))
-    return this.#toRefund({ ...body, ...this.#read<Pick<Refund, 'id' | 'status'>>(response) })
+    return toRefund(this.#host, { ...body, ...this.#read<Pick<Refund, 'id' | 'status'>>(response) })
   }
 
-  async #fetchRefunds({ session }: GatewayPayment): Promise<Refund[]> {
-    const order = this.#read<Order>(await this.#send(`/v2/checkout/orders/${session}`))
-    return order.purchase_units[0]?.payments?.refunds ?? []
+  async #fetchUnit({ session }: GatewayPayment): Promise<Order['purchase_units'][number]> {
+    return this.#read<Order>(await this.#send(`/v2/checkout/orders/${session}`)).purchase_units[0]!
   }
 
-  /** Only an event tells a reversal from a refund. */
+  /** Only an event tells a reversal without a dispute from a refund. */
   async #fetchReversals({ id }: GatewayPayment): Promise<Refund[]> {
     const response = await this.#send(`${eventsPath}?page_size=100&event_type=${reversedEvent}`)
     const { events = [] } = this.#read<{ events?: Event[] }>(response)
@@ -354,83 +326,66 @@ class PayPalGateway implements PaymentGateway {
     return reversals.map(({ resource }) => resource as Refund).filter((one) => findCapture(one) === id)
   }
 
-  /** An app without the feature "Customer disputes" sees none, and still sees the reversal of a lost one. */
-  async #fetchDisputes({ id }: GatewayPayment): Promise<Dispute[]> {
-    const response = await this.#send(`/v1/customer/disputes?disputed_transaction_id=${id}`)
-    if (response.status === 403) return []
-    const { items = [] } = this.#read<{ items?: Dispute[] }>(response)
-    // The list has no outcomes.
-    const complete = async (item: Dispute): Promise<Dispute> =>
-      item.status === 'RESOLVED'
-        ? this.#read<Dispute>(await this.#send(`/v1/customer/disputes/${item.dispute_id}`))
-        : item
-    return await Promise.all(items.slice(0, disputesMax).toReversed().map(complete))
+  /** Returns null if PayPal does not show it. `listChanges` reports an app that may read no disputes. */
+  async #fetchDispute(id: string): Promise<Dispute | null> {
+    const response = await this.#send(`${disputesPath}/${id}`)
+    return response.status === 403 || response.status === 404 ? null : this.#read<Dispute>(response)
   }
 
-  /**
-   * Divides the money that went back into refunds and disputes, so that each amount counts once. PayPal shows
-   * a lost dispute a second time: as a reversal, or as a refund if the merchant accepted the claim.
-   */
-  async #divide(payment: GatewayPayment, listed: readonly Refund[] | null) {
-    const [found, reversals] = await Promise.all([
+  /** A new dispute can be read by its id minutes before the list has it, and the list has no movements. */
+  async #fetchDisputes(payment: GatewayPayment): Promise<(Dispute | null)[]> {
+    const response = await this.#send(`${disputesPath}?disputed_transaction_id=${payment.id}`)
+    const { items = [] } = response.status === 403 ? {} : this.#read<{ items?: Dispute[] }>(response)
+    const known = payment.disputes.filter(
+      (id) => !transactionIdPattern.test(id) && !id.startsWith('unclear-'),
+    )
+    const ids = new Set([...known, ...items.map(({ dispute_id: id }) => id).toReversed()])
+    return await Promise.all([...ids].slice(-disputesMax).map((id) => this.#fetchDispute(id)))
+  }
+
+  /** The order is read first, so that the disputes are new enough to name all that it lists. */
+  async #fetchStatement(payment: GatewayPayment, unit: Order['purchase_units'][number]) {
+    const [disputes, reversals] = await Promise.all([
       this.#fetchDisputes(payment),
       this.#fetchReversals(payment),
     ])
-    const all = listed ?? (found.length === 0 ? [] : await this.#fetchRefunds(payment))
-    const isReversal = ({ id }: Refund): boolean => reversals.some((one) => one.id === id)
-    const rest = new Set([...reversals, ...all.filter((one) => !isReversal(one))])
-    const disputes = found.map((dispute): GatewayDispute => {
-      const status = toDisputeStatus(dispute)
-      const refunded = status === 'lost' ? dispute.dispute_outcome?.amount_refunded : undefined
-      let amount = this.#toAmount(refunded ?? dispute.dispute_amount)
-      let left = amount
-      const taken: string[] = []
-      for (const one of rest) {
-        const { token, amount: part, status: outcome } = this.#toRefund(one)
-        const isEarlier = Date.parse(one.create_time ?? '') < Date.parse(dispute.create_time)
-        const isOther = token !== null || outcome === 'failed' || isEarlier || part > left
-        const isLater = Date.parse(one.create_time ?? '') > Date.parse(dispute.update_time ?? '')
-        if (isOther || (status === 'won' && (isLater || !isReversal(one)))) continue
-        left -= part
-        if (payment.recorded.includes(one.id)) {
-          if (status === 'lost') amount -= part
-          continue
-        }
-        rest.delete(one)
-        // While the dispute is open, its outcome has yet to say what a refund is.
-        if (status === 'lost' || isReversal(one)) taken.push(one.id)
-      }
-      const reason = dispute.reason.toLowerCase().replaceAll('_', ' ')
-      return {
-        id: dispute.dispute_id,
-        payment: payment.id,
-        amount,
-        status,
-        reason,
-        reversals: taken.slice(0, 20),
-      }
-    })
-    for (const { id, amount } of [...rest].filter(isReversal))
-      disputes.push({
-        id,
-        payment: payment.id,
-        amount: this.#toAmount(amount),
-        status: 'lost',
-        reason: 'reversed',
-      })
-    return { disputes, refunds: [...rest].filter((one) => !isReversal(one)) }
+    return readStatement(this.#host, payment, { unit, disputes, reversals })
   }
 
   async listRefunds(payment: GatewayPayment): Promise<GatewayRefund[]> {
-    const listed = await this.#fetchRefunds(payment)
-    const isExplained = (one: Refund) =>
-      this.#toRefund(one).token !== null || payment.recorded.includes(one.id)
-    const refunds = listed.every(isExplained) ? listed : (await this.#divide(payment, listed)).refunds
-    return refunds.map((refund) => this.#toRefund(refund))
+    const unit = await this.#fetchUnit(payment)
+    const listed = unit.payments?.refunds ?? []
+    const known = listed.filter((one) => isKnownRefund(one, payment))
+    const isComplete = listed.every((one) => known.includes(one) || isHold(one, payment))
+    const refunds = isComplete ? known : (await this.#fetchStatement(payment, unit)).refunds
+    return refunds.map((refund) => toRefund(this.#host, refund))
   }
 
   async listDisputes(payment: GatewayPayment): Promise<GatewayDispute[]> {
-    return (await this.#divide(payment, null)).disputes
+    return (await this.#fetchStatement(payment, await this.#fetchUnit(payment))).disputes
+  }
+
+  /** The list need not name the payments of a dispute. */
+  async #findPayments(item: Dispute): Promise<string[]> {
+    const known = this.#disputed.get(item.dispute_id) ?? listPayments(item)
+    if (known.length > 0) return known
+    const payments = listPayments((await this.#fetchDispute(item.dispute_id)) ?? item)
+    if (this.#disputed.size >= cachedDisputesMax) this.#disputed.clear()
+    this.#disputed.set(item.dispute_id, payments)
+    return payments
+  }
+
+  async listChanges(sinceMs: number, cursor: string | null): Promise<NoticePage> {
+    const start = new Date(Math.max(sinceMs, this.#host.nowMs() - disputesKeptMs)).toISOString()
+    const query = cursor ?? `?page_size=${disputesMax}&update_time_after=${start}`
+    const response = await this.#send(disputesPath + query)
+    const { items = [], links = [] } = this.#read<{ items?: Dispute[]; links?: Link[] }>(response)
+    const notices = items.map(async (item) => toDisputeNotices(item, await this.#findPayments(item)))
+    return {
+      notices: (await Promise.all(notices)).flat(),
+      newestMs: Math.max(0, ...items.map((item) => Date.parse(item.update_time ?? item.create_time))),
+      next: findNext(links, items),
+    }
   }
 
   async listNotices(sinceMs: number, cursor: string | null): Promise<NoticePage> {
@@ -439,12 +394,10 @@ class PayPalGateway implements PaymentGateway {
       eventsPath + (cursor ?? `?page_size=100&start_time=${start.slice(0, 19)}Z`),
     )
     const { events = [], links = [] } = this.#read<{ events?: Event[]; links?: Link[] }>(response)
-    const next = links.find(({ rel }) => rel === 'next')?.href
     return {
       notices: events.flatMap(toNotices),
       newestMs: Math.max(0, ...events.map(({ create_time: time }) => Date.parse(time))),
-      // Only the query is taken, so that the token goes to no other host.
-      next: next === undefined || events.length === 0 ? null : new URL(next).search,
+      next: findNext(links, events),
     }
   }
 
@@ -487,7 +440,7 @@ export function definePayPal(credentialsFile: string, apiUrl: string | null = nu
       'PAYMENT.REFUND.FAILED',
       ...['CREATED', 'UPDATED', 'RESOLVED'].map((one) => `CUSTOMER.DISPUTE.${one}`),
     ],
-    refundIdPattern: /^[0-9A-Z]{17}$/,
+    refundIdPattern: transactionIdPattern,
     linkToPayment: (payment, isLive) =>
       `https://www.${isLive ? '' : 'sandbox.'}paypal.com/activity/payment/${payment}`,
     create: (host) => new PayPalGateway(host, apiUrl),

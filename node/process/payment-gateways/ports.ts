@@ -54,6 +54,7 @@ export function createGatewayPorts(
     definition,
     secrets: () => readSecrets().get(definition.id)!,
     webhookUrl: isPublic ? `${publicUrl}/api/gateways/${definition.id}/webhook` : null,
+    publicUrl,
     fetch: fetchBounded,
   }))
 }
@@ -119,7 +120,9 @@ export async function listRefusals(
   const refusals = ports.map((port) =>
     new GuardedGateway(port, createEnvironment(currencyCode)).verify().then(
       () => [],
-      (error: Error) => [`${port.definition.name}: ${error.message}`],
+      // Shoppers can pay although a permission is missing, and the nodes report that as a trouble.
+      (error: Error) =>
+        getFailure(error) === 'forbidden' ? [] : [`${port.definition.name}: ${error.message}`],
     ),
   )
   return (await Promise.all(refusals)).flat()

@@ -14,9 +14,11 @@ import type {
   NewSession,
   NoticePage,
   PaymentGateway,
+  Recipient,
   Webhook,
 } from '../../shop/payments/gateway.ts'
 import { canChargeAtStripe, fromStripeAmount, toStripeAmount } from './stripe-amounts.ts'
+import { toDispute } from './stripe-disputes.ts'
 
 type Currency = GatewayHost['currency']
 
@@ -41,16 +43,9 @@ const listedEvents = [
   'charge.dispute.created',
   'charge.dispute.updated',
   'charge.dispute.closed',
+  'charge.dispute.funds_withdrawn',
+  'charge.dispute.funds_reinstated',
 ]
-/**
- * The final statuses of a dispute. One that is `prevented` may have ended in a refund by the card network.
- */
-const disputeOutcomes: Readonly<Record<string, Dispute['status']>> = {
-  won: 'won',
-  warning_closed: 'won',
-  lost: 'lost',
-  prevented: 'lost',
-}
 /** The languages of the storefront that Checkout also has. For any other, it follows the browser. */
 const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt'])
 
@@ -93,8 +88,10 @@ function classify({ statusCode = 0, code = '' }: Stripe.errors.StripeError): Fai
   if (statusCode === 403) return 'forbidden'
   if (code === 'resource_missing') return 'missing'
   if (code === 'amount_too_small' || code === 'amount_too_large') return 'amount'
-  const isBusy = ['rate_limit', 'lock_timeout'].includes(code)
-  return (statusCode === 400 || statusCode === 402) && !isBusy ? 'rejected' : 'unreachable'
+  // Stripe also responds with 429 while another request has locked the object.
+  if (code === 'lock_timeout') return 'unreachable'
+  if (statusCode === 429 || code === 'rate_limit') return 'rate-limited'
+  return statusCode === 400 || statusCode === 402 ? 'rejected' : 'unreachable'
 }
 
 function toId(object: string | { id: string } | null): string | null {
@@ -111,37 +108,43 @@ function toSessionStatus(session: Stripe.Checkout.Session): GatewaySession['stat
   return intentStatus === 'requires_payment_method' || intentStatus === 'canceled' ? 'failed' : 'processing'
 }
 
+/** Returns what a submitted payment waits for, or why it has failed. */
+function explain({ status, next_action: action, last_payment_error: error }: Stripe.PaymentIntent) {
+  if (status === 'requires_capture') return { turn: 'merchant', reason: 'requires capture' } as const
+  if (status !== 'requires_action') return error?.code ? { reason: error.code.replaceAll('_', ' ') } : {}
+  // Each kind of action has its page in a field of its own, such as `hosted_voucher_url`.
+  const details = Object.entries((action && Reflect.get(action, action.type)) ?? {})
+  const [, url = null] = details.find(([name]) => /^(hosted_\w+_)?url$/.test(name)) ?? []
+  const reason = (action?.type ?? status).replaceAll('_', ' ')
+  return { turn: 'shopper', reason, url: url as string | null } as const
+}
+
 function toSession(session: Stripe.Checkout.Session, currency: Currency): GatewaySession {
   const { id, url, amount_total: total, payment_intent: intent } = session
   const { souk_shop: shop = '', souk_order: order = '' } = session.metadata ?? {}
   const amount = fromStripeAmount(total ?? 0, currency)
-  return { id, shop, order, url, amount, status: toSessionStatus(session), payment: toId(intent) }
+  const status = toSessionStatus(session)
+  const isUnpaid = status === 'processing' || status === 'failed'
+  const details = isUnpaid && typeof intent === 'object' && intent !== null ? explain(intent) : {}
+  return { id, shop, order, url, amount, status, payment: toId(intent), ...details }
 }
 
 function toRefund(remote: Stripe.Refund, currency: Currency): GatewayRefund {
   const { id, status, metadata, failure_reason: reason } = remote
   const amount = fromStripeAmount(remote.amount, currency)
   const refund = { id, amount, token: metadata?.['souk_request']?.slice(0, 100) ?? null }
-  if (status !== 'failed' && status !== 'canceled')
-    return { ...refund, status: status === 'succeeded' ? 'succeeded' : 'pending', failure: null }
-  return { ...refund, status: 'failed', failure: (reason ?? status).replaceAll('_', ' ') }
+  if (status === 'succeeded') return { ...refund, status: 'succeeded', failure: null }
+  if (status === 'failed' || status === 'canceled')
+    return { ...refund, status: 'failed', failure: (reason ?? status).replaceAll('_', ' ') }
+  const pending = { ...refund, status: 'pending', failure: null } as const
+  // Stripe asks a shopper who has paid with a voucher for their bank account.
+  if (status === 'requires_action') return { ...pending, turn: 'shopper', reason: 'requires action' }
+  if (!remote.pending_reason) return pending
+  const turn = remote.pending_reason === 'insufficient_funds' ? 'merchant' : 'provider'
+  return { ...pending, turn, reason: remote.pending_reason.replaceAll('_', ' ') }
 }
 
-function toDispute(
-  { id, amount, status, reason }: Stripe.Dispute,
-  payment: string,
-  currency: Currency,
-): Dispute {
-  return {
-    id,
-    payment,
-    amount: fromStripeAmount(amount, currency),
-    status: disputeOutcomes[status] ?? 'open',
-    reason: reason.replaceAll('_', ' '),
-  }
-}
-
-function toNotices({ data }: Stripe.Event, currency: Currency): Notice[] {
+function toNotices({ id: version, data }: Stripe.Event, currency: Currency): Notice[] {
   const object = data.object as Stripe.Checkout.Session | Stripe.Refund | Stripe.Dispute | { object: 'other' }
   if (object.object === 'checkout.session') {
     const { souk_shop: shop = '', souk_order: order = '' } = object.metadata ?? {}
@@ -150,8 +153,13 @@ function toNotices({ data }: Stripe.Event, currency: Currency): Notice[] {
   if (object.object !== 'refund' && object.object !== 'dispute') return []
   const payment = toId(object.payment_intent)
   if (payment === null) return []
-  if (object.object === 'dispute') return [{ kind: 'dispute', ...toDispute(object, payment, currency) }]
+  if (object.object === 'dispute') return [{ kind: 'dispute', id: object.id, payment, version }]
   return [{ kind: 'payment', payment, change: { id: object.id, status: toRefund(object, currency).status } }]
+}
+
+function toShipping({ name, line1, line2, postalCode, city, region, country }: Recipient) {
+  const parts = Object.entries({ line2, postal_code: postalCode, city, state: region })
+  return { name, address: { line1, country, ...Object.fromEntries(parts.filter(([, part]) => part !== '')) } }
 }
 
 function toSessionParams(
@@ -159,7 +167,7 @@ function toSessionParams(
   amount: number,
   currency: string,
 ): Stripe.Checkout.SessionCreateParams {
-  const { shop, order, title, email, locale, paidUrl, unpaidUrl } = session
+  const { shop, order, title, email, recipient, locale, paidUrl, unpaidUrl } = session
   const metadata = { souk_shop: shop, souk_order: order }
   const [language = ''] = locale.toLowerCase().split('-')
   // One line for the whole amount, so that Stripe computes no tax, discount or rounding of its own.
@@ -173,7 +181,11 @@ function toSessionParams(
     adaptive_pricing: { enabled: false },
     client_reference_id: order,
     metadata,
-    payment_intent_data: { description: title, metadata },
+    payment_intent_data: {
+      description: title,
+      metadata,
+      ...(recipient && { shipping: toShipping(recipient) }),
+    },
     locale: languages.has(language) ? language : 'auto',
     success_url: paidUrl,
     cancel_url: unpaidUrl,
@@ -242,10 +254,10 @@ class StripeGateway implements PaymentGateway {
     return this.#require(await this.#try(request))
   }
 
-  /** Stripe answers 401 to a wrong key, and 403 to a restricted one that only lacks this permission. */
+  /** Stripe answers 401 to a wrong key, and 403 to a restricted one that lacks a permission. */
   async verify(): Promise<void> {
-    const result = await this.#try((sdk) => sdk.events.list({ types: listedEvents, limit: 1 }))
-    if ('failure' in result && result.failure !== 'forbidden') this.#require(result)
+    await this.#send((sdk) => sdk.events.list({ types: listedEvents, limit: 1 }))
+    await this.#send((sdk) => sdk.disputes.list({ limit: 1 }))
   }
 
   canCharge(amount: number): boolean {

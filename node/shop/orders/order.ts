@@ -267,10 +267,14 @@ export const orderRecordSchema = z.object({
    * meanwhile.
    */
   isPaymentProcessing: z.literal(true).optional(),
+  /** That payment waits for the shopper, who has yet to pay a voucher, for example. */
+  isShopperActionNeeded: z.literal(true).optional(),
   /**
    * The log index of the last correction of the e-mail address. It voids the links that were issued before.
    */
   emailChangeIndex: z.int().optional(),
+  /** The log index at which staff last changed the recipient or the shipping address. */
+  addressChangeIndex: z.int().optional(),
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
   /** While the order is in review: the revision through which its events were published. */

@@ -27,9 +27,11 @@ import { sum } from '../quotes/rounding.ts'
 import {
   canWithdraw,
   findSession,
+  hasOldAddress,
   isActive,
   isCurrent,
   isLater,
+  isRefundBarred,
   isReversal,
   listRefundable,
   withdrawnFailure,
@@ -73,7 +75,7 @@ export function store(
   record: PaymentRecord,
   before: OrderRecord,
 ): ApplyOutcome<boolean> {
-  tables.payments.put({ ...record, changedMs: tables.clusterTimeMs() })
+  tables.payments.put({ ...record, revision: (record.revision ?? 0) + 1, changedMs: tables.clusterTimeMs() })
   const after = tables.orders.get(record.order)!
   return succeeded(true, after.history.length > before.history.length ? reportChange(after) : undefined)
 }
@@ -100,12 +102,26 @@ export function appendReport(
 
 /** Returns whether a session asks for what its order still needs. Otherwise it must expire. */
 export function isWanted(
-  { amount, isAbandoned }: Pick<Session, 'amount' | 'isAbandoned'>,
+  session: Pick<Session, 'amount' | 'isAbandoned' | 'addressIndex'>,
   order: OrderRecord,
   isOverdue: boolean,
 ): boolean {
-  const isPayable = !isOverdue && order.isPaymentProcessing !== true
-  return isPayable && isAbandoned !== true && amount === getAmountDue(order)
+  const isPayable = !isOverdue && order.isPaymentProcessing !== true && order.paymentMethod !== 'on-delivery'
+  const isOutdated = session.amount !== getAmountDue(order) || hasOldAddress(session, order)
+  return isPayable && session.isAbandoned !== true && !isOutdated
+}
+
+type Progress = Pick<Session | Refund, 'status' | 'turn' | 'reason'>
+
+/** Returns whether a session or a refund has advanced, or now waits for something else. */
+function supersedes(report: Progress, known: Progress): boolean {
+  if (report.status !== known.status) return isLater(report.status, known.status)
+  const isWaiting = known.status === 'processing' || known.status === 'pending'
+  return isWaiting && (report.turn !== known.turn || report.reason !== known.reason)
+}
+
+function omitWait<Known extends Progress>({ turn: _turn, reason: _reason, ...rest }: Known) {
+  return rest
 }
 
 /** Returns the record with a session's new state, or null if the report changes nothing. */
@@ -117,8 +133,9 @@ export function mergeSession(
   const { sessions, sessionCount } = record
   const known = sessions.find(({ id, gateway }) => id === report.id && gateway === report.gateway)
   if (known !== undefined) {
-    if (!isLater(report.status, known.status)) return null
-    return { ...record, sessions: sessions.map((one) => (one === known ? { ...known, ...report } : one)) }
+    if (!supersedes(report, known)) return null
+    const merged = { ...omitWait(known), ...report }
+    return { ...record, sessions: sessions.map((one) => (one === known ? merged : one)) }
   }
   if (report.status === 'expired' || (report.status === 'open' && sessions.some(isCurrent))) return null
   const pruned = sessions
@@ -147,15 +164,22 @@ export function applySession(
     !isWanted(session, before, tables.deadlines.hasPassed(id, tables.calendarMs()))
   if (record === null || isUnwanted) return succeeded(false)
   tables.deadlines.hold(id, record.sessions.some(isActive))
-  const { isPaymentProcessing: wasProcessing = false, ...order } = before
-  const isProcessing = record.sessions.some(({ status }) => status === 'processing')
-  const marked = isProcessing ? { ...order, isPaymentProcessing: true as const } : order
+  const { isPaymentProcessing, isShopperActionNeeded, ...order } = before
+  const processing = record.sessions.findLast(({ status }) => status === 'processing')
+  const marked: OrderRecord = {
+    ...order,
+    ...(processing && { isPaymentProcessing: true }),
+    ...(processing?.turn === 'shopper' && { isShopperActionNeeded: true }),
+  }
+  const hasSameMarks =
+    marked.isPaymentProcessing === isPaymentProcessing &&
+    marked.isShopperActionNeeded === isShopperActionNeeded
   // Staff may have recorded the payment by hand, under the provider's id.
   const known = findByReference(order, { to: 'paid', reference: session.payment ?? undefined })
   const isRecorded = known.index >= 0 && !known.isUndone
   const entry = byProvider('paid', session.amount, session.payment, position.atMs)
   if (session.status === 'paid' && !isRecorded) appendReport(tables, marked, entry, session, position)
-  else if (isProcessing !== wasProcessing) tables.orders.update(marked, position.index, 'changed')
+  else if (!hasSameMarks) tables.orders.update(marked, position.index, 'changed')
   if (session.status === 'paid') tables.unmatched.settleSession(session.id, session.provider)
   return store(tables, record, before)
 }
@@ -178,8 +202,13 @@ export function mergeRefunds(
     const isDisputed = (id: string) => isReversal(record, id) || record.disputes.some((one) => one.id === id)
     if (known === undefined && report.id !== null && !isDisputed(report.id))
       refunds.push({ ...report, payment, recorded: null, request: null })
-    else if (known !== undefined && isLater(report.status, known.status))
-      refunds[refunds.indexOf(known)] = { ...known, ...report, amount: known.amount, token: known.token }
+    else if (known !== undefined && supersedes(report, known))
+      refunds[refunds.indexOf(known)] = {
+        ...omitWait(known),
+        ...report,
+        amount: known.amount,
+        token: known.token,
+      }
   }
   if (session.hasListedRefunds && refunds.every((one, index) => one === record.refunds[index])) return null
   const sessions = record.sessions.map((one) => (one === session ? { ...one, hasListedRefunds: true } : one))
@@ -361,8 +390,7 @@ export function applyRefundRequest(
     return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planTransition({ ...body, to: 'refunded' }, order)
   if ('problem' in plan) return failed('conflict', plan.problem, toErrorData(plan, status))
-  if (record.disputes.some((dispute) => dispute.status === 'open'))
-    return failed('conflict', disputedProblem, { status })
+  if (isRefundBarred(record, order)) return failed('conflict', disputedProblem, { status })
   const added = divideRefund(record, reference, { entry: history.length, total: plan.amount! })
   if (added.length === 0) {
     const problem =

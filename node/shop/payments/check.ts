@@ -2,8 +2,8 @@
 
 import { isSoukError } from '../../util/errors.ts'
 import { pause } from '../../util/timing.ts'
-import type { GatewayPayment, GatewaySession } from './gateway.ts'
-import { GuardedGateway, toKey, type GatewayEnvironment } from './guard.ts'
+import type { GatewayPayment } from './gateway.ts'
+import { GuardedGateway, toKey, type GatewayEnvironment, type RemoteSession } from './guard.ts'
 import { gatewayError, type GatewayPort } from './port.ts'
 
 /** The outcome of one step of a check. */
@@ -36,15 +36,23 @@ function chooseAmount(gateway: GuardedGateway): number {
   return amounts.find((amount) => gateway.canCharge(amount)) ?? amounts[0]!
 }
 
+/** What all sessions of a shop have in common. A provider may refuse either, such as a URL without HTTPS. */
+export type Storefront = { readonly url: string; readonly locale: string }
+
+/** Returns the storefront of a node that has yet to open a shopper's session. */
+export function guessStorefront({ publicUrl }: GatewayPort): Storefront {
+  return { url: publicUrl ?? 'https://example.com', locale: 'en' }
+}
+
 /** Opens a session that belongs to no shop. Unless somebody gets its URL, it expires unpaid. */
 export function openTrialSession(
   gateway: GuardedGateway,
   order: string,
+  { url, locale }: Storefront,
   amount = chooseAmount(gateway),
-): Promise<GatewaySession> {
-  // The provider only needs somewhere to send the payer.
-  const urls = { paidUrl: 'https://example.com/?paid', unpaidUrl: 'https://example.com/?unpaid' }
-  const fields = { shop, order, amount, title: 'Souk check', locale: 'en' }
+): Promise<RemoteSession> {
+  const urls = { paidUrl: `${url}/?paid`, unpaidUrl: `${url}/?unpaid` }
+  const fields = { shop, order, amount, title: 'Souk check', locale, recipient: null }
   return gateway.createSession({ ...fields, ...urls, email: null, payByMs: null }, toKey(order))
 }
 
@@ -52,10 +60,12 @@ class GatewayCheck {
   readonly steps: CheckStep[] = []
   readonly #gateway: GuardedGateway
   readonly #options: CheckOptions
+  readonly #storefront: Storefront
 
   constructor(port: GatewayPort, options: CheckOptions) {
     this.#gateway = new GuardedGateway(port, options)
     this.#options = options
+    this.#storefront = guessStorefront(port)
   }
 
   /** Runs and reports a step, whose work returns its detail. Returns whether it passed. */
@@ -82,8 +92,8 @@ class GatewayCheck {
     return true
   }
 
-  #createSession(order: string): Promise<GatewaySession> {
-    return openTrialSession(this.#gateway, order, this.#options.amount)
+  #createSession(order: string): Promise<RemoteSession> {
+    return openTrialSession(this.#gateway, order, this.#storefront, this.#options.amount)
   }
 
   async run(): Promise<void> {
@@ -99,6 +109,11 @@ class GatewayCheck {
     if (payment === null) return
     await this.#refund(payment)
     await this.#step('list disputes', async () => `${(await gateway.listDisputes(payment)).length} found`)
+    if (gateway.traits.listsChanges)
+      await this.#step('list changes', async () => {
+        const { notices } = await gateway.listChanges(startMs, null)
+        return `${notices.length} found`
+      })
     if (gateway.traits.listsNotices) await this.#step('list events', () => this.#findEvent(payment, startMs))
     if (gateway.traits.canExpire)
       await this.#step('expire another session', async () => {
@@ -110,8 +125,8 @@ class GatewayCheck {
   async #pay(order: string): Promise<GatewayPayment | null> {
     const gateway = this.#gateway
     const { amount, waitMs, onPage } = this.#options
-    let session!: GatewaySession
-    const waitWhile = (status: GatewaySession['status']) =>
+    let session!: RemoteSession
+    const waitWhile = (status: RemoteSession['status']) =>
       this.#poll(async () => {
         session = (await gateway.getSession(session.id)) ?? { ...session, status: 'expired' }
         return session.status !== status
@@ -137,7 +152,9 @@ class GatewayCheck {
       expectThat(session.shop === shop && session.order === order, 'the session has lost its shop or order')
       return session.payment!
     })
-    return isPaid ? { id: session.payment!, session: session.id, recorded: [] } : null
+    return isPaid
+      ? { id: session.payment!, session: session.id, recorded: [], disputes: [], reversals: [] }
+      : null
   }
 
   async #refund(payment: GatewayPayment): Promise<void> {

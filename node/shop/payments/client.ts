@@ -4,10 +4,10 @@ import { dayMs } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { overloaded } from '../../util/timing.ts'
-import { openTrialSession } from './check.ts'
+import { guessStorefront, openTrialSession, type Storefront } from './check.ts'
 import { FailureStreaks, generalFailures, type Operation } from './failures.ts'
-import type { GatewayDefinition, Webhook } from './gateway.ts'
-import { GuardedGateway, type Notice } from './guard.ts'
+import type { GatewayDefinition, NewSession, Webhook } from './gateway.ts'
+import { GuardedGateway, toKey, type Notice } from './guard.ts'
 import type { Connection, Failure } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import { getFailure, type GatewayPort } from './port.ts'
@@ -25,13 +25,19 @@ const logIntervalMs = 60_000
 const failedTrialsMin = 2
 /** How soon a check follows a failure. */
 const verifyAgainMs = 30_000
-/** How often the primary checks the secrets of a gateway whose events it can't poll. */
+/**
+ * How often the primary checks the secrets of a gateway whose events it can't poll, and how often a node
+ * checks for a missing permission.
+ */
 const verifyIdleMs = 5 * 60_000
 /**
  * How long a general failure is reported. The primary would have met it again by then. Others are reported
  * for a day.
  */
 const generalFailureMs = 10 * 60_000
+
+/** How long polling pauses after a 429. It doubles with each further one. */
+const backoffMs = { min: 10_000, max: 10 * 60_000 }
 
 /** The requests that would harm the cluster that has replaced this one. The others need no permit. */
 const changesOldPayments: ReadonlySet<Operation> = new Set(['create-refund', 'expire-session', 'capture'])
@@ -70,11 +76,14 @@ export class GatewayClient {
   #webhooks = 0
   #bucketFullAtMs = -Infinity
   #lastWebhookMs: number | null = null
+  #backoff = { durationMs: 0, untilMs: -Infinity }
+  #storefront: Storefront
 
   constructor(context: PaymentContext, port: GatewayPort, currency: () => Currency) {
     this.definition = port.definition
     this.#context = context
     this.#port = port
+    this.#storefront = guessStorefront(port)
     this.#currency = currency
     this.#log = new ThrottledLog(context.logger, logIntervalMs, () => context.clock.monotonicMs())
   }
@@ -123,12 +132,32 @@ export class GatewayClient {
 
   /** Returns what is wrong with the gateway at this node. A visitor can cause none of it. */
   health() {
-    const { gateway, refusal, failedTrials, streaks } = this.#current
+    const { gateway, refusal, failedTrials, streaks, problems } = this.#current
+    const lasting = streaks.listLasting(this.#context.clock.monotonicMs())
     return {
       refusal: refusal ?? getFailure(gateway.creationError),
       isCheckoutFailing: failedTrials >= failedTrialsMin,
-      lasting: streaks.listLasting(this.#context.clock.monotonicMs()),
+      lacksPermission: [problems.get('verify'), ...lasting].some((one) => one?.failure === 'forbidden'),
+      lasting,
     }
+  }
+
+  /** Returns whether this node should poll the provider now. A shopper's request need not ask. */
+  mayPoll(): boolean {
+    const { fence, log } = this.#context
+    // A new member learns only after its start that it belongs to a copy.
+    return !fence.isCopy() && log.mayRunUrgentJobs() && !this.#isBackingOff()
+  }
+
+  #isBackingOff(): boolean {
+    return this.#context.clock.monotonicMs() < this.#backoff.untilMs
+  }
+
+  /** The requests that fail together count once. */
+  #backOff(): void {
+    if (this.#isBackingOff()) return
+    const durationMs = Math.min(Math.max(2 * this.#backoff.durationMs, backoffMs.min), backoffMs.max)
+    this.#backoff = { durationMs, untilMs: this.#context.clock.monotonicMs() + durationMs }
   }
 
   /**
@@ -136,7 +165,7 @@ export class GatewayClient {
    * shopper's has failed. Each check is repeated until it passes.
    */
   async checkIfDue(): Promise<void> {
-    if (this.#context.fence.isCopy()) return
+    if (this.#context.fence.isCopy() || this.#isBackingOff()) return
     const instance = this.#current
     this.#followOthers(instance)
     await this.#verifyIfDue(instance)
@@ -171,8 +200,9 @@ export class GatewayClient {
       instance.refusal = null
     } catch (error) {
       if (!isSoukError(error)) throw error
-      instance.verifyAtMs = clock.monotonicMs() + verifyAgainMs
       const failure = getFailure(error)
+      instance.verifyAtMs = clock.monotonicMs() + (failure === 'forbidden' ? verifyIdleMs : verifyAgainMs)
+      if (failure === 'forbidden') instance.refusal = null
       if (failure === 'unauthorized' || failure === 'currency') instance.refusal = failure
     }
   }
@@ -186,7 +216,7 @@ export class GatewayClient {
     if (clock.monotonicMs() < (instance.trialAtMs ?? Infinity)) return
     const order = `check-${Buffer.from(random.bytes(8)).toString('hex')}`
     try {
-      await this.request('create-session', (gateway) => openTrialSession(gateway, order))
+      await this.request('create-session', (gateway) => openTrialSession(gateway, order, this.#storefront))
     } catch (error) {
       if (!isSoukError(error)) throw error
       const failure = getFailure(error)
@@ -194,6 +224,24 @@ export class GatewayClient {
       instance.trialAtMs = clock.monotonicMs() + verifyAgainMs
       if (failure !== null) instance.failedTrials += 1
     }
+  }
+
+  /**
+   * Creates a shopper's session, without the recipient if the provider refuses it. That refusal is not
+   * reported, because it may quote the address.
+   * @throws like `request`
+   */
+  async createSession(session: NewSession, key: string) {
+    this.#storefront = { url: new URL(session.paidUrl).origin, locale: session.locale }
+    return await this.request('create-session', async (gateway) => {
+      try {
+        return { remote: await gateway.createSession(session, key), hasAddress: session.recipient !== null }
+      } catch (error) {
+        if (session.recipient === null || getFailure(error) !== 'rejected') throw error
+        const remote = await gateway.createSession({ ...session, recipient: null }, toKey(key, 'no address'))
+        return { remote, hasAddress: false }
+      }
+    })
   }
 
   /**
@@ -224,8 +272,7 @@ export class GatewayClient {
   }
 
   #recordSuccess(instance: Instance, operation: Operation): void {
-    // Such a call has not reached the provider, so it proves nothing.
-    if (operation === 'events' && !instance.gateway.traits.listsNotices) return
+    if (!this.#isBackingOff()) this.#backoff.durationMs = 0
     for (const [other, { failure }] of instance.problems)
       if (other === operation || generalFailures.has(failure)) instance.problems.delete(other)
     instance.streaks.recordSuccess(operation)
@@ -236,7 +283,8 @@ export class GatewayClient {
     if (failure === null || failure === 'amount') return
     const soonMs = this.#context.clock.monotonicMs() + verifyAgainMs
     if (failure === 'unauthorized' && instance.refusal === null) instance.verifyAtMs = 0
-    if (generalFailures.has(failure)) instance.verifyAtMs ??= soonMs
+    if (failure === 'rate-limited') this.#backOff()
+    if (generalFailures.has(failure) || failure === 'forbidden') instance.verifyAtMs ??= soonMs
     if (operation === 'create-session') instance.trialAtMs ??= soonMs
   }
 

@@ -106,10 +106,16 @@ export const withdrawRefunds = command('payment.refund-withdraw', {
   audit: (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn'),
 })
 
-/** Records the states of an order's disputes. */
+/** Records the states of a payment's disputes. */
 export const recordDisputes = command('payment.disputes', {
   level: 1,
-  body: z.object({ order: orderIdSchema, disputes: z.array(disputeSchema).max(disputesMax) }),
+  body: z.object({
+    order: orderIdSchema,
+    payment: providerIdSchema.optional(),
+    disputes: z.array(disputeSchema).max(disputesMax),
+    refunds: z.array(refundReportSchema).max(refundsMax).optional(),
+    revision: z.int().optional(),
+  }),
   apply: applyDisputes,
 })
 

@@ -1,86 +1,114 @@
 /** Records disputes, with their holds and chargebacks. */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { succeeded } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { updateHold } from '../orders/changes/marks.ts'
 import type { HistoryEntry, OrderRecord } from '../orders/order.ts'
-import { appendReport, byProvider, store } from './apply.ts'
+import { sum } from '../quotes/rounding.ts'
+import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
 import {
   findSession,
-  isLater,
+  getChargedBack,
   isReversal,
   reversalsMax,
   type Dispute,
   type PaymentRecord,
+  type RefundReport,
 } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
 
-/** Returns the record with the new states of disputes, or null if the reports change nothing. */
-export function mergeDisputes(record: PaymentRecord, reports: readonly Dispute[]): PaymentRecord | null {
-  const disputes = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
-  const merge = (report: Dispute): Dispute | null => {
-    const known = disputes.get(report.id)
+/** The body of `payment.disputes`: all that the provider now shows of a payment's disputes. */
+export type DisputesBody = {
+  order: OrderId
+  /** Its `unclear` disputes end unless they are reported again. */
+  payment?: string | undefined
+  disputes: Dispute[]
+  /** Its refunds. A hold must not end before the refund that has settled its dispute is booked. */
+  refunds?: RefundReport[] | undefined
+  /** The record's revision from before the provider was asked. Without one, the report counts anyway. */
+  revision?: number | undefined
+}
+
+function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
+  if (known !== undefined && (report.updatedMs ?? Infinity) < (known.updatedMs ?? 0)) return known
+  // A provider may forget a reversal, which must not turn it into a refund. Only saying so does.
+  const earlier = report.status === 'refunded' ? [] : (known?.reversals ?? [])
+  const reversals = [...new Set([...earlier, ...(report.reversals ?? [])])].slice(0, reversalsMax)
+  const before = known === undefined ? 0 : getChargedBack(known)
+  return { ...report, reversals, chargedBack: report.status === 'unclear' ? before : getChargedBack(report) }
+}
+
+/** Returns the record with the present states of a payment's disputes, or null if nothing changes. */
+export function mergeDisputes(record: PaymentRecord, body: DisputesBody): PaymentRecord | null {
+  const merged = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
+  for (const report of body.disputes) {
     // A provider may list a reversal among the refunds too. It counts as what was recorded first.
-    if (known === undefined)
-      return isReversal(record, report.id) || record.refunds.some(({ id }) => id === report.id)
-        ? null
-        : report
-    const { reversals: before = [] } = known
-    const reversals = [...new Set([...before, ...(report.reversals ?? [])])].slice(0, reversalsMax)
-    // Only a report that is not late knows of further money, so its status counts even after a win.
-    if (reversals.length > before.length) return { ...report, reversals }
-    return isLater(report.status, known.status) ? { ...report, reversals } : null
+    if (record.refunds.some(({ id }) => id === report.id)) continue
+    merged.set(report.id, mergeDispute(merged.get(report.id), report))
   }
-  const news = reports.flatMap((report) => merge(report) ?? [])
-  for (const report of news) disputes.set(report.id, report)
-  return news.length === 0 ? null : { ...record, disputes: [...disputes.values()] }
+  const all = [...merged.values()]
+  const disputes = all.filter((dispute) => {
+    const isGone = dispute.payment === body.payment && body.disputes.every(({ id }) => id !== dispute.id)
+    const isExplained = isGone && dispute.status === 'unclear' && getChargedBack(dispute) === 0
+    // A reversal that was recorded by itself becomes a part of the dispute that names it.
+    return !isExplained && !isReversal({ disputes: all.filter((one) => one !== dispute) }, dispute.id)
+  })
+  return isDeepStrictEqual(disputes, record.disputes) ? null : { ...record, disputes }
+}
+
+/** Returns the entry for the difference between what a dispute has taken and what its order has booked. */
+function planChargeback({ history }: OrderRecord, dispute: Dispute, atMs: number): HistoryEntry | null {
+  const { id, status, reversals = [] } = dispute
+  const taken = getChargedBack(dispute)
+  // Staff may have recorded the loss under one of these ids, even before the provider has reported it.
+  if (status === 'unclear' || (status === 'open' && taken === 0)) return null
+  const entries = history.filter(
+    ({ isChargeback, reference = '' }) => isChargeback && (reference === id || reversals.includes(reference)),
+  )
+  const booked = sum(entries.map((entry) => (entry.status === 'refunded' ? 1 : -1) * entry.amount!))
+  if (taken === booked) return null
+  const name = taken > booked ? 'refunded' : 'refund-failed'
+  return { ...byProvider(name, Math.abs(taken - booked), id, atMs), isChargeback: true }
+}
+
+/** Describes the disputes that hold an order. A hold that staff have ended returns only if this changes. */
+function describeHold({ disputes }: PaymentRecord): string {
+  const holding = disputes.filter(({ status }) => status !== 'won' && status !== 'refunded')
+  return holding.map(({ id, status }) => `${id} ${status}`).join()
 }
 
 /**
- * Returns the entry with which a lost dispute takes its money back, in full, or with which a late win returns
- * it.
- */
-function planChargeback(
-  order: OrderRecord,
-  { id, status, amount }: Dispute,
-  atMs: number,
-): HistoryEntry | null {
-  // Staff may have recorded the loss under the dispute's id.
-  const last = order.history.findLast(({ isChargeback, reference }) => isChargeback && reference === id)
-  if (last?.status === 'refunded')
-    return status === 'won'
-      ? { ...byProvider('refund-failed', last.amount!, id, atMs), isChargeback: true }
-      : null
-  return status === 'lost' && amount > 0
-    ? { ...byProvider('refunded', amount, id, atMs), isChargeback: true }
-    : null
-}
-
-/**
- * Records the states of disputes with their chargebacks, and holds the order unless all are won. Returns
- * whether anything changed.
+ * Records the states of disputes with their chargebacks, and holds the order unless all are won or refunded.
+ * Returns whether anything changed. Nothing does if another report has come between, which may be newer.
  */
 export function applyDisputes(
   tables: PaymentRows,
-  { order: id, disputes }: { order: OrderId; disputes: Dispute[] },
+  body: DisputesBody,
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
+  const { order: id, payment, refunds, revision } = body
   const before = tables.orders.get(id)
   const known = tables.payments.get(id)
-  const record = mergeDisputes(known, disputes)
-  if (before === null || record === null) return succeeded(false)
+  const record = mergeDisputes(known, body)
+  const isOvertaken = revision !== undefined && revision !== (known.revision ?? 0)
+  if (before === null || record === null || isOvertaken) return succeeded(false)
   const isDisputed = (order: OrderId): boolean =>
-    (order === id ? record : tables.payments.get(order)).disputes.some(({ status }) => status !== 'won')
+    describeHold(order === id ? record : tables.payments.get(order)) !== ''
   // The hold covers the entries: a chargeback must not close the order, nor a release precede a refund that
   // is due.
-  if (isDisputed(id)) updateHold(tables, id, 'disputed', isDisputed, position.index)
-  for (const dispute of record.disputes.filter((one) => !known.disputes.includes(one))) {
+  if (isDisputed(id) && describeHold(record) !== describeHold(known))
+    updateHold(tables, id, 'disputed', isDisputed, position.index)
+  for (const dispute of record.disputes) {
     const order = tables.orders.get(id)!
     const entry = planChargeback(order, dispute, position.atMs)
     if (entry !== null) appendReport(tables, order, entry, findSession(record, dispute.payment), position)
   }
+  tables.payments.put(record)
+  if (payment !== undefined && refunds !== undefined)
+    applyRefunds(tables, { order: id, payment, refunds }, position)
   if (!isDisputed(id)) updateHold(tables, id, 'disputed', isDisputed, position.index)
-  return store(tables, record, before)
+  return store(tables, tables.payments.get(id), before)
 }

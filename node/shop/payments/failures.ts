@@ -13,6 +13,7 @@ export type Operation =
   | 'refunds'
   | 'disputes'
   | 'events'
+  | 'changes'
   | 'webhook'
 
 /** The failures that concern every request. */

@@ -5,10 +5,12 @@
  * another provider's. A gateway keeps no state that matters: any node may make any call, and repeat it.
  */
 
-/** Why a call failed. Only `unreachable` and `server-error` say that it may succeed unchanged. */
+/** Why a call failed. Only the first three say that it may succeed unchanged. */
 export type GatewayFailure =
   | 'unreachable'
   | 'server-error'
+  /** The provider has responded with 429. Souk pauses its polling, for longer each time. */
+  | 'rate-limited'
   /** The secrets are malformed, or the provider rejects them. */
   | 'unauthorized'
   | 'forbidden'
@@ -55,6 +57,22 @@ export type GatewayHost = {
   readonly fromDecimal: (decimal: string) => number
 }
 
+/** Who gets an order's parcel. A part that the address lacks is an empty text. */
+export type Recipient = {
+  readonly name: string
+  /** The street and the number. */
+  readonly line1: string
+  readonly line2: string
+  readonly postalCode: string
+  readonly city: string
+  readonly region: string
+  /** An ISO 3166-1 alpha-2 code. */
+  readonly country: string
+}
+
+/** Who must act before a payment, a refund or a dispute can go on. A bank counts as the provider. */
+export type Turn = 'shopper' | 'merchant' | 'provider'
+
 /** What a session is created from. */
 export type NewSession = {
   /** Identifies the shop in an account that several shops share. Store it with the session. */
@@ -65,6 +83,11 @@ export type NewSession = {
   /** What the shopper pays for, such as "Order 1001". */
   readonly title: string
   readonly email: string | null
+  /**
+   * Pass it on, because a provider may protect the seller only for the address on the payment. It is null if
+   * nothing is delivered. After `rejected`, Souk tries again with null and another key.
+   */
+  readonly recipient: Recipient | null
   /** A BCP 47 tag, such as `de` or `en-US`. */
   readonly locale: string
   readonly paidUrl: string
@@ -82,10 +105,14 @@ export type GatewaySession = {
   readonly amount: number
   /** `approved` awaits `captureSession`. `processing` is a payment that takes time, such as a debit. */
   readonly status: 'open' | 'approved' | 'processing' | 'paid' | 'failed' | 'expired'
-  /** The provider's page, while the session is `open`. */
+  /** The provider's page, while the session is `open` or it is the shopper's turn, as with a voucher. */
   readonly url: string | null
   /** The id of the payment, which may be that of the session. A `paid` session must have one. */
   readonly payment: string | null
+  /** Who a `processing` session waits for. The default is `provider`. */
+  readonly turn?: Turn
+  /** The provider's reason why it is `processing` or `failed`. Staff see it. */
+  readonly reason?: string
 }
 
 /** A payment that the shop has recorded. */
@@ -94,6 +121,10 @@ export type GatewayPayment = {
   readonly session: string
   /** The ids of its refunds and disputes that the shop has recorded. */
   readonly recorded: readonly string[]
+  /** The disputes that the shop has recorded, or that a notice names. The provider's list may lack them. */
+  readonly disputes: readonly string[]
+  /** The `reversals` of the recorded disputes, which the provider may have forgotten. */
+  readonly reversals: readonly string[]
 }
 
 /** What a refund is created from. Store `token` with it, so that `listRefunds` returns it. */
@@ -109,37 +140,53 @@ export type GatewayRefund = {
   readonly status: 'pending' | 'succeeded' | 'failed'
   /** Why it has failed. */
   readonly failure: string | null
+  /** Who a `pending` refund waits for, and the provider's reason. */
+  readonly turn?: Turn
+  readonly reason?: string
 }
 
-/** A dispute or reversal of a payment. A `lost` one has taken `amount` back, and is not also a refund. */
+/** The present state of a dispute or a reversal. Any status may follow any other. */
 export type GatewayDispute = {
   readonly id: string
   readonly payment: string
+  /** What the shopper has disputed. */
   readonly amount: number
-  readonly status: 'open' | 'lost' | 'won'
+  /**
+   * `refunded`: the merchant has agreed to a refund, which `listRefunds` has. `unclear`: the gateway can't
+   * tell what has happened to the money. Souk then holds the order, books nothing, and asks again. Report a
+   * movement that nothing explains in the same way, under an id of its own, until something does.
+   */
+  readonly status: 'open' | 'lost' | 'won' | 'refunded' | 'unclear'
   readonly reason: string
   /**
-   * At most 20 ids under which the provider lists its money a second time. Souk never records those. A report
-   * with a new one can reopen a dispute that was won.
+   * What the provider has taken after a decision, less what it has given back. It includes no hold, fee or
+   * refund. The default is `amount` if the dispute is `lost`, and otherwise 0.
    */
+  readonly chargedBack?: number
+  /** At most 20 ids under which the provider lists `chargedBack` a second time. They count as no refunds. */
   readonly reversals?: readonly string[]
+  /** When it last changed, in Unix time by the provider's clock. Souk ignores an older state. */
+  readonly updatedMs?: number
+  /** Who an `open` dispute waits for. The default is `merchant`. */
+  readonly turn?: Turn
+  /** Whether the provider allows a refund while the dispute is `open`. The default is false. */
+  readonly isRefundable?: boolean
 }
 
 /** Says what Souk should ask about. Notices may be lost, repeated and reordered. */
 export type GatewayNotice =
   /** `shop` and `order` spare Souk a call if the session is another shop's, or is known to be paid. */
   | { readonly kind: 'session'; readonly id: string; readonly shop?: string; readonly order?: string }
-  /** A payment's refunds or disputes have changed. `change` spares Souk the calls if it knows that state. */
+  /** A payment's refunds or disputes have changed. `change` spares Souk the calls if it knows that refund. */
   | {
       readonly kind: 'payment'
       readonly payment: string
-      readonly change?: {
-        readonly id: string
-        readonly status: GatewayRefund['status'] | GatewayDispute['status']
-      }
+      readonly change?: { readonly id: string; readonly status: GatewayRefund['status'] }
+      /** Tells this notice from an earlier one in a list, such as by the id of its event. */
+      readonly version?: string
     }
-  /** Recorded as it is, so it must come from the provider's API or from a verified webhook. */
-  | ({ readonly kind: 'dispute' } & GatewayDispute)
+  /** It holds the order even if the dispute can't be read, so it must not come from an unverified webhook. */
+  | { readonly kind: 'dispute'; readonly id: string; readonly payment: string; readonly version?: string }
 
 /** A page of at most 1,000 notices. */
 export type NoticePage = {
@@ -164,7 +211,7 @@ export interface PaymentGateway {
   readonly listsAllChanges?: boolean
   /**
    * Checks the secrets and the currency. After `unauthorized` or `currency`, no shopper is offered the
-   * gateway until a later check passes.
+   * gateway until a later check passes. `forbidden` is reported as a trouble.
    */
   verify?(): Promise<void>
   /** Returns whether the provider takes an amount. The default is any. */
@@ -190,6 +237,11 @@ export interface PaymentGateway {
    * the sessions that a restore has lost.
    */
   listNotices?(sinceMs: number, cursor: string | null): Promise<NoticePage>
+  /**
+   * Returns notices of all disputes of the account that have changed since a Unix time, and of refunds if the
+   * provider can list those. For 0, that is as far back as it goes. Define it if `listNotices` may lack some.
+   */
+  listChanges?(sinceMs: number, cursor: string | null): Promise<NoticePage>
   /** False while the secrets lack what `readWebhook` needs. */
   readonly acceptsWebhooks?: boolean
   /**

@@ -12,7 +12,6 @@ import type {
   GatewayDefinition,
   GatewayHost,
   GatewayPayment,
-  GatewaySession,
   NewRefund,
   NewSession,
   PaymentGateway,
@@ -28,6 +27,7 @@ import {
   providerNameSchema,
   refundReportSchema,
   refundsMax,
+  turnSchema,
   type Dispute,
   type RefundReport,
 } from './payment.ts'
@@ -37,6 +37,7 @@ import { gatewayError, getFailure, type GatewayPort } from './port.ts'
 const callTimeoutMs = 15_000
 /** A shorter word of a secret file, such as `sandbox`, is no secret. */
 const secretLengthMin = 8
+const emptyPage = { notices: [], newestMs: 0, next: null }
 
 const definitionSchema = z.object({
   id: gatewayIdSchema,
@@ -55,18 +56,6 @@ const definitionSchema = z.object({
 const urlSchema = text()
   .max(4_000)
   .regex(/^https?:\/\/[!-~]+$/)
-const sessionSchema = z
-  .object({
-    id,
-    shop: text().max(200),
-    order: text().max(200),
-    amount: z.int().min(0),
-    status: z.enum(['open', 'approved', 'processing', 'paid', 'failed', 'expired']),
-    url: urlSchema.nullable(),
-    payment: id.nullable(),
-  })
-  .refine(({ status, payment }) => status !== 'paid' || payment !== null, 'a paid session has a payment')
-  .refine(({ shop, amount }) => shop === '' || amount > 0, 'a session of a shop has an amount')
 
 function describeIssue({ issues: [issue] }: z.ZodError): string {
   return `${issue!.path.join('.')} (${issue!.message})`.trim()
@@ -107,18 +96,34 @@ function fromDecimal(decimal: string, digits: number): number {
 /** Returns the schemas of the results that have a provider's own text, which they clean. */
 function createSchemas(redact: (message: string) => string) {
   const remark = z.custom<string>((value) => typeof value === 'string').transform(redact)
+  const session = z
+    .object({
+      id,
+      shop: text().max(200),
+      order: text().max(200),
+      amount: z.int().min(0),
+      status: z.enum(['open', 'approved', 'processing', 'paid', 'failed', 'expired']),
+      url: urlSchema.nullable(),
+      payment: id.nullable(),
+      turn: turnSchema.optional(),
+      reason: remark.optional(),
+    })
+    .refine(({ status, payment }) => status !== 'paid' || payment !== null, 'a paid session has a payment')
+    .refine(({ shop, amount }) => shop === '' || amount > 0, 'a session of a shop has an amount')
   const refund = refundReportSchema
-    .extend({ failure: remark.nullable() })
+    .extend({ failure: remark.nullable(), reason: remark.optional() })
     .refine((one) => one.id !== null || one.status === 'failed', 'only a refused refund has no id')
   const dispute = disputeSchema.extend({ amount: z.int().min(0), reason: remark })
-  const status = z.enum([...refundReportSchema.shape.status.options, ...disputeSchema.shape.status.options])
+  // A change that is not a refund's says nothing, so Souk asks.
+  const change = z.object({ id, status: refundReportSchema.shape.status }).optional().catch(undefined)
   const hint = text().max(500).optional()
   const notice = z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('session'), id, shop: hint, order: hint }),
-    z.object({ kind: z.literal('payment'), payment: id, change: z.object({ id, status }).optional() }),
-    dispute.extend({ kind: z.literal('dispute') }),
+    z.object({ kind: z.literal('payment'), payment: id, change, version: hint }),
+    z.object({ kind: z.literal('dispute'), id, payment: id, version: hint }),
   ])
   return {
+    session,
     refund,
     refunds: z.array(refund).max(refundsMax),
     disputes: z.array(dispute).max(disputesMax),
@@ -131,6 +136,8 @@ function createSchemas(redact: (message: string) => string) {
   }
 }
 
+/** A validated `GatewaySession`. */
+export type RemoteSession = z.infer<ReturnType<typeof createSchemas>['session']>
 /** A validated `GatewayNotice`. */
 export type Notice = z.infer<ReturnType<typeof createSchemas>['webhook']>[number]
 
@@ -159,6 +166,7 @@ export class GuardedGateway {
     canExpire: false,
     needsCapture: false,
     listsNotices: false,
+    listsChanges: false,
   }
   readonly #clock: Clock
   readonly #gateway: PaymentGateway | null = null
@@ -183,6 +191,7 @@ export class GuardedGateway {
         canExpire: gateway.expireSession !== undefined,
         needsCapture: gateway.captureSession !== undefined,
         listsNotices: gateway.listNotices !== undefined,
+        listsChanges: gateway.listChanges !== undefined,
       }
       this.#gateway = gateway
     } catch (error) {
@@ -235,18 +244,19 @@ export class GuardedGateway {
       const result = await withTimeout(this.#clock, Promise.resolve(send(this.#gateway)), callTimeoutMs, late)
       const { data, error } = schema.safeParse(result)
       if (error !== undefined) throw new Error(`the gateway returned an invalid ${describeIssue(error)}`)
-      return data
+      // A field that is undefined would differ from the stored state, which lacks it.
+      return data === undefined ? data : (JSON.parse(JSON.stringify(data)) as T)
     } catch (error) {
       throw this.#toError(error)
     }
   }
 
-  static #sessionWith(wanted: string) {
-    return sessionSchema.refine((session) => session.id === wanted, 'it is another session')
+  #sessionWith(wanted: string) {
+    return this.#schemas.session.refine((session) => session.id === wanted, 'it is another session')
   }
 
   async verify(): Promise<void> {
-    await this.#call(z.unknown(), (gateway) => gateway.verify?.())
+    await this.#call(z.unknown(), async (gateway) => void (await gateway.verify?.()))
   }
 
   /**
@@ -261,25 +271,25 @@ export class GuardedGateway {
     }
   }
 
-  createSession(session: NewSession, key: string): Promise<GatewaySession> {
-    const isAsked = ({ shop, order, amount }: GatewaySession): boolean =>
+  createSession(session: NewSession, key: string): Promise<RemoteSession> {
+    const isAsked = ({ shop, order, amount }: RemoteSession): boolean =>
       shop === session.shop && order === session.order && amount === session.amount
-    const schema = sessionSchema
+    const schema = this.#schemas.session
       .refine(isAsked, 'it has another shop, order or amount')
       .refine(({ status, url }) => status !== 'open' || url !== null, 'an open session has a URL')
     return this.#call(schema, (gateway) => gateway.createSession({ ...session }, key))
   }
 
-  getSession(session: string): Promise<GatewaySession | null> {
-    return this.#call(GuardedGateway.#sessionWith(session).nullable(), (one) => one.getSession(session))
+  getSession(session: string): Promise<RemoteSession | null> {
+    return this.#call(this.#sessionWith(session).nullable(), (one) => one.getSession(session))
   }
 
-  captureSession(session: string, key: string): Promise<GatewaySession> {
-    return this.#call(GuardedGateway.#sessionWith(session), (one) => one.captureSession?.(session, key))
+  captureSession(session: string, key: string): Promise<RemoteSession> {
+    return this.#call(this.#sessionWith(session), (one) => one.captureSession?.(session, key))
   }
 
-  expireSession(session: string): Promise<GatewaySession> {
-    return this.#call(GuardedGateway.#sessionWith(session), (one) => one.expireSession?.(session))
+  expireSession(session: string): Promise<RemoteSession> {
+    return this.#call(this.#sessionWith(session), (one) => one.expireSession?.(session))
   }
 
   async createRefund(refund: NewRefund, key: string): Promise<RefundReport> {
@@ -299,8 +309,11 @@ export class GuardedGateway {
   }
 
   listNotices(sinceMs: number, cursor: string | null) {
-    const none = { notices: [], newestMs: 0, next: null }
-    return this.#call(this.#schemas.page, (gateway) => gateway.listNotices?.(sinceMs, cursor) ?? none)
+    return this.#call(this.#schemas.page, (gateway) => gateway.listNotices?.(sinceMs, cursor) ?? emptyPage)
+  }
+
+  listChanges(sinceMs: number, cursor: string | null) {
+    return this.#call(this.#schemas.page, (gateway) => gateway.listChanges?.(sinceMs, cursor) ?? emptyPage)
   }
 
   readWebhook(webhook: Webhook): Promise<Notice[]> {

@@ -96,9 +96,10 @@ export class PaymentMethodService {
    * provider can't take what is due.
    */
   listWays(order: OrderRecord): WayToPay[] {
-    const own = this.getMethod(order)
+    const { isPaymentProcessing, isShopperActionNeeded } = order
+    const own = isShopperActionNeeded ? 'online' : this.getMethod(order)
     const amount = getAmountDue(order)
-    if (own === null || amount === 0 || order.isPaymentProcessing === true) return []
+    if (own === null || amount === 0 || (isPaymentProcessing && !isShopperActionNeeded)) return []
     const offered = this.listMethods({ total: amount })
     const isOnline = offered.includes('online')
     const first =

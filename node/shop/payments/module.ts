@@ -117,6 +117,12 @@ export const paymentsModule = defineModule({
       DROP TABLE stripe_payments;
       DROP TABLE stripe_unmatched;
       DELETE FROM meta WHERE key = 'stripe_catch_up_index';`,
+      {
+        additive: `CREATE INDEX payment_orders_awaiting_merchant ON payment_orders (changed_ms)
+          WHERE instr(json, '"turn":"merchant"');
+        CREATE INDEX payment_orders_in_test_mode ON payment_orders (changed_ms)
+          WHERE instr(json, '"isLive":false');`,
+      },
     ],
   },
   rows: ({ connection, meta }) => ({

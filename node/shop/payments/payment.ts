@@ -2,8 +2,9 @@
 
 import { z } from 'zod'
 import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
-import { isInReview } from '../orders/ledger/holds.ts'
+import { hasHold, isInReview } from '../orders/ledger/holds.ts'
 import type { OrderRecord } from '../orders/order.ts'
+import { sum } from '../quotes/rounding.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
@@ -26,6 +27,10 @@ export const listedMax = 100
 /** The name is stored too, because the gateway may be removed. */
 const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
+/** Who must act before a payment, a refund or a dispute can go on. */
+export const turnSchema = z.enum(['shopper', 'merchant', 'provider'])
+const waitFields = { turn: turnSchema.optional(), reason: text().max(messageLengthMax).optional() }
+
 export const sessionReportSchema = z.object({
   ...gatewayFields,
   id: providerIdSchema,
@@ -35,6 +40,11 @@ export const sessionReportSchema = z.object({
   status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
   /** The id of its payment, once the shopper has submitted the page. */
   payment: providerIdSchema.nullable(),
+  ...waitFields,
+  /** The order's `addressChangeIndex`, or 0, when the gateway got its address. Absent if it got none. */
+  addressIndex: z.int().optional(),
+  /** The provider has refused the address, so another session would have none either. */
+  isAddressRefused: z.literal(true).optional(),
 })
 /** A session, as the provider reports it. */
 export type SessionReport = z.infer<typeof sessionReportSchema>
@@ -68,6 +78,7 @@ export const refundReportSchema = z.object({
   amount: z.int().min(1),
   status: outcomeSchema,
   failure: text().max(messageLengthMax).nullable(),
+  ...waitFields,
 })
 /** A refund, as the provider reports it. */
 export type RefundReport = z.infer<typeof refundReportSchema>
@@ -94,15 +105,19 @@ export type Refund = z.infer<typeof refundSchema>
 /** The `failure` of a refund that staff withdrew before it was sent. */
 export const withdrawnFailure = 'withdrawn by staff'
 
-/** A dispute, as the provider reports it. An inquiry that closes counts as `won`. */
+/** A dispute, as `GatewayDispute` describes it. An inquiry that closes counts as `won`. */
 export const disputeSchema = z.object({
   id: providerIdSchema,
   payment: providerIdSchema,
   amount: z.int(),
-  status: z.enum(['open', 'lost', 'won']),
+  status: z.enum(['open', 'lost', 'won', 'refunded', 'unclear']),
   reason: text().max(messageLengthMax),
   /** The ids under which the provider lists its money a second time. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
+  chargedBack: z.int().min(0).optional(),
+  updatedMs: z.int().optional(),
+  turn: turnSchema.optional(),
+  isRefundable: z.boolean().optional(),
 })
 /** A shopper's dispute of a payment with their bank. */
 export type Dispute = z.infer<typeof disputeSchema>
@@ -115,6 +130,8 @@ export const paymentRecordSchema = z.object({
   sessions: z.array(sessionSchema),
   refunds: z.array(refundSchema),
   disputes: z.array(disputeSchema),
+  /** Counts the reports that have changed it. Absent for 0. */
+  revision: z.int().optional(),
   /** In cluster time. */
   changedMs: z.int(),
 })
@@ -130,17 +147,40 @@ const ranks = {
   expired: 3,
   failed: 3,
   paid: 4,
-  // An appeal can turn a loss into a win.
-  lost: 1,
-  won: 2,
 }
 
 /**
- * Returns whether a session, refund or dispute has advanced. A status never goes back, so the order of
+ * Returns whether a session or a refund has advanced. Its status never goes back, so the order of
  * reports does not matter.
  */
 export function isLater(status: keyof typeof ranks, than: keyof typeof ranks): boolean {
   return ranks[status] > ranks[than]
+}
+
+/** Returns whether a dispute awaits its outcome, or an explanation. */
+export function isUnresolved({ status }: Dispute): boolean {
+  return status === 'open' || status === 'unclear'
+}
+
+/** Returns what a dispute has taken. A gateway that leaves it out says so with `lost`. */
+export function getChargedBack({ chargedBack, status, amount }: Dispute): number {
+  return chargedBack ?? (status === 'lost' ? amount : 0)
+}
+
+/** Returns whether a bank may yet return the money itself, so that a refund could pay the customer twice. */
+export function isRefundBarred({ disputes }: PaymentRecord, order: OrderRecord): boolean {
+  return disputes.some(({ status, isRefundable }) =>
+    // What is unclear may stay so. Staff end the hold once they have looked it up.
+    status === 'unclear' ? hasHold(order, 'disputed') : status === 'open' && isRefundable !== true,
+  )
+}
+
+/** Returns whether staff have changed an order's address since a session gave it to the provider. */
+export function hasOldAddress(
+  { addressIndex }: Pick<Session, 'addressIndex'>,
+  { addressChangeIndex = 0 }: OrderRecord,
+): boolean {
+  return addressIndex !== undefined && addressIndex !== addressChangeIndex
 }
 
 /** Returns whether money may still arrive through a session. */
@@ -194,8 +234,8 @@ export function listRefundable({
 }: PaymentRecord): { payment: string; amount: number }[] {
   return sessions.toReversed().flatMap(({ status, payment, amount: paid }) => {
     const taken = refunds.filter((refund) => refund.payment === payment && refund.status !== 'failed')
-    const lost = disputes.filter((dispute) => dispute.payment === payment && dispute.status === 'lost')
-    const amount = [...taken, ...lost].reduce((left, refund) => left - refund.amount, paid)
+    const lost = disputes.filter((dispute) => dispute.payment === payment).map(getChargedBack)
+    const amount = paid - sum(taken.map((refund) => refund.amount)) - sum(lost)
     return status === 'paid' && payment !== null && amount > 0 ? [{ payment, amount }] : []
   })
 }
@@ -214,6 +254,7 @@ export function isPaidAtGateway({ history }: OrderRecord): boolean {
 export const failureSchema = z.enum([
   'unreachable',
   'server-error',
+  'rate-limited',
   'unauthorized',
   'forbidden',
   'missing',
@@ -265,7 +306,7 @@ export const unmatchedPaymentSchema = z.object({
 export type UnmatchedPayment = z.infer<typeof unmatchedPaymentSchema>
 
 const orderAmountsSchema = z.array(
-  z.object({ ...gatewayFields, order: orderIdSchema, number: text(), amount: z.int() }),
+  z.object({ ...gatewayFields, ...waitFields, order: orderIdSchema, number: text(), amount: z.int() }),
 )
 
 /** The work that is left, with the newest orders of each kind. */
@@ -278,6 +319,12 @@ export const backlogSchema = z.object({
   /** Orders that still owe the money of a failed refund. */
   failedRefunds: orderAmountsSchema,
   openDisputes: orderAmountsSchema,
+  /** Orders that are on hold because the gateway can't tell what has happened to their money. */
+  unclearPayments: orderAmountsSchema,
+  /** Payments that wait for the merchant at the provider. */
+  waitingPayments: orderAmountsSchema,
+  /** Orders whose books still count a payment that was made in test mode. */
+  testPayments: orderAmountsSchema,
   /** The oldest ones that nobody has settled. */
   unmatchedPayments: z.array(unmatchedPaymentSchema),
 })

@@ -3,7 +3,14 @@ import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { isActive, isPending, listUnsettled, withdrawnFailure, type PaymentRecord } from './payment.ts'
+import {
+  isActive,
+  isPending,
+  isUnresolved,
+  listUnsettled,
+  withdrawnFailure,
+  type PaymentRecord,
+} from './payment.ts'
 import type { UnmatchedTable } from './unmatched-table.ts'
 
 /** The tables of `shop.db` that payment commands read and write. */
@@ -71,7 +78,7 @@ export class PaymentsTable {
       order,
       Number(refunds.some(isPending)),
       Number(hasFailed),
-      Number(disputes.some(({ status }) => status === 'open')),
+      Number(disputes.some(isUnresolved)),
       changedMs,
       JSON.stringify(record),
     )
@@ -132,10 +139,24 @@ export class PaymentsTable {
     }))
   }
 
-  /** Returns the latest orders that have an open dispute. */
-  listDisputed(limit: number): OrderId[] {
-    const sql =
-      'SELECT "order" FROM payment_orders WHERE has_open_dispute = 1 ORDER BY changed_ms DESC LIMIT ?'
+  /** Returns the latest orders that have a dispute which is open or unclear. */
+  listDisputed(limit: number): { order: OrderId; changedMs: number }[] {
+    const sql = `SELECT "order", changed_ms AS changedMs FROM payment_orders
+      WHERE has_open_dispute = 1 ORDER BY changed_ms DESC LIMIT ?`
+    return this.#connection.all(sql, limit)
+  }
+
+  /** Returns the latest orders of which a session, a refund or a dispute waits for the merchant. */
+  listAwaitingMerchant(limit: number): OrderId[] {
+    const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_awaiting_merchant
+      WHERE instr(json, '"turn":"merchant"') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
+    return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
+  }
+
+  /** Returns the latest orders that have a session in test mode. */
+  listInTestMode(limit: number): OrderId[] {
+    const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_in_test_mode
+      WHERE instr(json, '"isLive":false') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
     return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
   }
 

@@ -3,30 +3,28 @@ import type { OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { trackValue } from '../../util/read-set.ts'
 import { overloaded, repeatingTask } from '../../util/timing.ts'
-import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
+import { getAmountDue } from '../orders/ledger/ledger.ts'
 import { omitPersonalData } from '../orders/order.ts'
 import { sum } from '../quotes/rounding.ts'
+import { readBacklog } from './backlog.ts'
 import type { GatewayClient } from './client.ts'
 import { abandonSession, settleUnmatched } from './commands.ts'
+import { startFeeds } from './feed.ts'
 import type { GatewayDefinition, Webhook } from './gateway.ts'
 import { linkToPayment } from './guard.ts'
 import { backlogQuery, connectionRpc, orderStateQuery, type OrderState } from './messages.ts'
 import {
-  findSession,
   isCurrent,
-  isPending,
-  listedMax,
-  type Backlog,
   type GatewayStatus,
   type NodeGateways,
   type PaymentRecord,
-  type Refund,
   type Session,
 } from './payment.ts'
-import type { PaymentContext, PaymentRows } from './payments-table.ts'
+import type { PaymentContext } from './payments-table.ts'
 import { Poller } from './poller.ts'
 import { Reconciler, toSessionKey, type CheckoutPage } from './reconciler.ts'
 import { watchRemovedGateways } from './removed.ts'
+import { Scanner } from './scanner.ts'
 
 /** The most rounds of `startCheckout`. One may end a session, and one may lose against another request. */
 const roundsMax = 4
@@ -39,42 +37,13 @@ const statusTimeoutMs = 300
 /** How soon new secrets are checked. */
 const verifyIntervalMs = 1_000
 
-function readBacklog({ payments, orders, unmatched }: PaymentRows): Backlog {
-  const toItem = (record: PaymentRecord, payment: string, amount: number): Backlog['openDisputes'] => {
-    const { order } = record
-    const session = findSession(record, payment)
-    if (session === undefined) return []
-    const { gateway, provider } = session
-    return [{ gateway, provider, order, number: orders.getHead(order)!.number!, amount }]
-  }
-  const list = (status: 'pending' | 'failed'): Backlog['pendingRefunds'] =>
-    payments.listByRefund(status, listedMax).flatMap((id) => {
-      const record = payments.get(id)
-      const { balance, refunding } = getLedger(orders.get(id)!)
-      const amount = status === 'pending' ? refunding : -balance - refunding
-      // The bank may return the money of a disputed payment itself.
-      const isDue = status === 'pending' || !record.disputes.some((one) => one.status === 'open')
-      const isListed = (one: Refund): boolean =>
-        status === 'pending' ? isPending(one) : one.status === status
-      return amount > 0 && isDue ? toItem(record, record.refunds.findLast(isListed)!.payment, amount) : []
-    })
-  const pendingRefunds = list('pending')
-  const refundedSoon = pendingRefunds.filter(
-    ({ order, amount }) => getLedger(orders.get(order)!).balance === -amount,
-  ).length
-  const openDisputes = payments.listDisputed(listedMax).flatMap((order) => {
-    const record = payments.get(order)
-    const open = record.disputes.filter(({ status }) => status === 'open')
-    return toItem(record, open[0]!.payment, sum(open.map(({ amount }) => amount)))
-  })
-  return {
-    openOrders: payments.countOpen(),
-    pendingRefunds,
-    refundedSoon,
-    failedRefunds: list('failed'),
-    openDisputes,
-    unmatchedPayments: unmatched.list(listedMax),
-  }
+/**
+ * Returns whether a visitor can go on with a session. Its page may show the address, which one who has no
+ * recipient must not see. And the payment of one who has should not lack it.
+ */
+function isReusable(session: Session, { recipient }: CheckoutPage, gateway: string): boolean {
+  const hasAddress = session.addressIndex !== undefined
+  return session.gateway === gateway && (session.isAddressRefused ?? hasAddress === (recipient !== null))
 }
 
 /** Takes payments through this node's gateways. */
@@ -140,6 +109,8 @@ export class GatewayService {
   start(): void {
     for (const reconciler of this.#active) {
       new Poller(this.#context, reconciler).start()
+      startFeeds(this.#context, reconciler)
+      new Scanner(this.#context, reconciler).start()
       const verify = () => reconciler.client.checkIfDue()
       repeatingTask(this.#context, verifyIntervalMs, verify, 'failed to check the secrets of a gateway')
     }
@@ -184,7 +155,8 @@ export class GatewayService {
 
   /**
    * Returns the URL of an order's session at a gateway, which is in the log by then. It ends a session at
-   * another gateway first. Returns null if nothing is due, or a payment is under way.
+   * another gateway first. Returns null if nothing is due, or a payment is under way that does not wait
+   * for the shopper.
    * @throws `overloaded` or `conflict` with `failure` if the gateway fails; `conflict` after the deadline;
    * `not-found`, `no-primary`
    */
@@ -194,18 +166,19 @@ export class GatewayService {
     for (let round = 0; round < roundsMax; round += 1) {
       const state = await this.#read(id)
       if (state === null) throw new SoukError('not-found', 'there is no such order')
-      if (getAmountDue(state.order) === 0) return null
+      if (getAmountDue(state.order) === 0 || state.order.paymentMethod === 'on-delivery') return null
       const current = state.record.sessions.findLast(isCurrent)
       if (current === undefined && state.isOverdue)
         throw new SoukError('conflict', 'the time to pay has passed')
       if (current !== undefined && current.id === checked?.id) return null
       checked = current
-      if (current !== undefined && current.gateway !== gateway) {
+      const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
+      if (current !== undefined && owner === undefined && !isReusable(current, page, gateway)) {
         await this.#leave(state, current)
         continue
       }
       const url = await (current
-        ? reconciler.checkSession(state, current)
+        ? (owner ?? reconciler).checkSession(state, current)
         : reconciler.openSession(state, page))
       if (url !== null) return url
     }
@@ -251,7 +224,9 @@ export class GatewayService {
     this.#refreshedMs.set(id, nowMs)
     const check = async (): Promise<void> => {
       const state = await this.#read(id)
-      const session = state?.record.sessions.findLast(({ status }) => status === 'open')
+      const session = state?.record.sessions.findLast(
+        ({ status, turn }) => status === 'open' || turn === 'shopper',
+      )
       if (state !== null && session !== undefined)
         await this.#find(session.gateway)?.checkSession(state, session)
     }

@@ -10,6 +10,8 @@ export type GatewayPort = {
   /** Returns the same object until the secrets are reloaded. */
   readonly secrets: () => GatewayHost['secrets']
   readonly webhookUrl: string | null
+  /** The value of `--public-url`, if the node has one. */
+  readonly publicUrl?: string | null
   /** Sends a request, in bounded time and memory. */
   readonly fetch: (url: string, request: GatewayRequest) => Promise<{ status: number; text: string }>
 }
@@ -24,7 +26,7 @@ export type PaymentPorts = {
 
 /** Creates the error of a gateway. `message` must hold no secret. */
 export function gatewayError(failure: Failure, message: string): SoukError {
-  if (failure === 'unreachable' || failure === 'server-error' || failure === 'defect')
+  if (['unreachable', 'server-error', 'rate-limited', 'defect'].includes(failure))
     return new SoukError('overloaded', message, { failure }, { retryAfterSeconds: 5 })
   return new SoukError(failure === 'signature' ? 'invalid-request' : 'conflict', message, { failure })
 }

@@ -1,7 +1,8 @@
 import { parseInstant } from '../../core/log/outcome.ts'
 import { dayMs } from '../../util/durations.ts'
-import { orderIdSchema } from '../../util/id-schemas.ts'
+import { omitUndefined, orderIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { overloaded } from '../../util/timing.ts'
 import { isInReview } from '../orders/ledger/holds.ts'
 import { getAmountDue, getDeadline } from '../orders/ledger/ledger.ts'
 import { isWanted, mergeRefunds, mergeSession } from './apply.ts'
@@ -17,8 +18,8 @@ import {
   sendRefund,
 } from './commands.ts'
 import { mergeDisputes } from './disputes.ts'
-import type { GatewayPayment, GatewaySession, NewSession } from './gateway.ts'
-import { toKey, type Notice } from './guard.ts'
+import type { GatewayPayment, NewSession } from './gateway.ts'
+import { toKey, type Notice, type RemoteSession } from './guard.ts'
 import { orderStateQuery, type OrderState } from './messages.ts'
 import {
   findSession,
@@ -37,12 +38,20 @@ import { getFailure } from './port.ts'
 import { isCapturing, type SessionKey } from './sessions.ts'
 
 /** What the shopper sees at the provider, and where it sends them afterwards. */
-export type CheckoutPage = Pick<NewSession, 'title' | 'email' | 'locale' | 'paidUrl' | 'unpaidUrl'>
+export type CheckoutPage = Pick<
+  NewSession,
+  'title' | 'email' | 'recipient' | 'locale' | 'paidUrl' | 'unpaidUrl'
+> & {
+  /** That of the order from which `recipient` was taken. */
+  readonly addressChangeIndex?: number | undefined
+}
 
-type SessionState = Pick<GatewaySession, 'id' | 'amount' | 'status' | 'url' | 'payment'>
+type SessionState = Omit<RemoteSession, 'shop' | 'order'> & Pick<Session, 'addressIndex' | 'isAddressRefused'>
 
 /** No provider's page stays open for longer. */
 export const sessionLifetimeMs = dayMs
+/** The most times in a row that the provider is asked about disputes which keep changing. */
+const looksMax = 5
 
 function toFailure({ id, token, amount }: Refund, failure: string): RefundReport {
   return { id, token, amount, status: 'failed', failure }
@@ -61,12 +70,24 @@ export function toSessionKey({ order }: PaymentRecord, { gateway, id }: Session)
   return { order, gateway, session: id }
 }
 
-/** Returns whether a record lacks what a notice about one of its payments says. */
-export function isNews({ refunds, disputes }: PaymentRecord, notice: Exclude<Notice, { kind: 'session' }>) {
-  const change = notice.kind === 'dispute' ? notice : notice.change
-  return [...refunds, ...disputes].every(
-    ({ id, status }) => id !== change?.id || isLater(change.status, status),
-  )
+/** Returns whether a record may lack what a notice about one of its payments says. */
+export function isNews({ refunds }: PaymentRecord, notice: Exclude<Notice, { kind: 'session' }>): boolean {
+  const change = notice.kind === 'payment' ? notice.change : undefined
+  return refunds.every(({ id, status }) => id !== change?.id || isLater(change.status, status))
+}
+
+/** Describes a payment to its gateway. `named` is a dispute that a notice names. */
+function toGatewayPayment(record: PaymentRecord, session: Session, named?: string): GatewayPayment {
+  const id = session.payment!
+  const disputes = record.disputes.filter(({ payment }) => payment === id)
+  const refunds = record.refunds.filter(({ payment }) => payment === id)
+  return {
+    id,
+    session: session.id,
+    recorded: [...refunds, ...disputes].flatMap((one) => one.id ?? []),
+    disputes: [...new Set([...disputes.map((one) => one.id), ...(named === undefined ? [] : [named])])],
+    reversals: disputes.flatMap(({ reversals = [] }) => reversals),
+  }
 }
 
 /**
@@ -114,10 +135,17 @@ export class Reconciler {
     const state = await this.#read({ gateway: this.client.id, payment: notice.payment })
     if (state === null || !isNews(state.record, notice)) return
     const session = findSession(state.record, notice.payment)!
-    if (notice.kind === 'dispute') {
-      const { kind: _kind, ...dispute } = notice
-      await this.#recordDisputes(state, [dispute])
-    } else if (!this.#isFromTestMode(session)) await this.#pull(state, session, true)
+    if (!this.#isFromTestMode(session))
+      await this.#pullAll(state, session, notice.kind === 'dispute' ? notice.id : undefined)
+  }
+
+  /** Asks about a settled payment, for what none of the provider's lists has. */
+  async scan(payment: string): Promise<void> {
+    const state = await this.#read({ gateway: this.client.id, payment })
+    const session = state && findSession(state.record, payment)
+    if (!session || this.#isFromTestMode(session)) return
+    if (this.client.gateway.traits.listsChanges) await this.#pullRefunds(state, session)
+    else await this.#pullAll(state, session)
   }
 
   async #handleSession({ id, shop = this.shopId, order: hint }: Extract<Notice, { kind: 'session' }>) {
@@ -146,15 +174,23 @@ export class Reconciler {
   }
 
   /** Creates a session for what is due. Returns its URL if the log has accepted it. */
-  async openSession(state: OrderState, page: CheckoutPage): Promise<string | null> {
+  async openSession(
+    state: OrderState,
+    { addressChangeIndex = 0, ...page }: CheckoutPage,
+  ): Promise<string | null> {
     const { order, record } = state
     const payBy = getDeadline(order)
     const payByMs = payBy === null ? null : parseInstant(payBy)
     const session = { ...page, shop: this.shopId, order: order.id, amount: getAmountDue(order), payByMs }
+    // A provider may refuse an address only when it takes the money, and would do so again.
+    if (record.sessions.some(({ status, reason = '' }) => status === 'failed' && /address/i.test(reason)))
+      session.recipient = null
     // A provider may reject a key that returns with other parameters.
     const key = toKey('session', record.sessionCount + 1, session)
-    const remote = await this.client.request('create-session', (one) => one.createSession(session, key))
-    return (await this.#record(state, remote)) && remote.status === 'open' ? remote.url : null
+    const { remote, hasAddress } = await this.client.createSession(session, key)
+    const address = hasAddress ? { addressIndex: addressChangeIndex } : ({ isAddressRefused: true } as const)
+    const created = page.recipient === null ? remote : { ...remote, ...address }
+    return (await this.#record(state, created)) && remote.status === 'open' ? remote.url : null
   }
 
   /**
@@ -168,6 +204,7 @@ export class Reconciler {
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
+    if (remote.status === 'processing' && remote.turn === 'shopper') return remote.url
     return isKept && !isLeft && remote.status === 'open' ? remote.url : null
   }
 
@@ -217,7 +254,8 @@ export class Reconciler {
   }
 
   /** Commits a session's state if it is new. Returns whether the log accepted it. */
-  async #record({ record }: OrderState, { id, amount, status, payment }: SessionState): Promise<boolean> {
+  async #record({ record }: OrderState, remote: SessionState): Promise<boolean> {
+    const { id, amount, status, payment, turn, reason, addressIndex, isAddressRefused } = remote
     const { definition, gateway } = this.client
     const source = { gateway: definition.id, provider: definition.name, isLive: gateway.traits.isLive }
     const session = {
@@ -226,6 +264,7 @@ export class Reconciler {
       amount,
       payment,
       status: status === 'approved' ? 'open' : status,
+      ...omitUndefined({ turn, reason, addressIndex, isAddressRefused }),
     } as const
     if (mergeSession(record, session, 0) === null) return false
     return await this.#context.log.submit(recordSession, { order: record.order, session })
@@ -239,11 +278,13 @@ export class Reconciler {
       const failures = pending.map((refund) => toFailure(refund, 'the payment was made in test mode'))
       return await this.#recordRefunds(state, payment, failures)
     }
-    // A refund need not wait for the list of disputes if the primary's scan asks for that anyway.
+    // A refund need not wait for the list of disputes if the primary asks for that anyway.
     const needsDisputes = pending.length === 0 || this.client.gateway.traits.listsAllChanges
     // A provider forgets an idempotency key. The tokens of the existing refunds prevent a second one after
     // that.
-    const existing = await this.#pull(state, session, needsDisputes && !session.hasListedRefunds)
+    const existing = await (needsDisputes && !session.hasListedRefunds
+      ? this.#pullAll(state, session)
+      : this.#pullRefunds(state, session))
     for (const { id, amount, isSent, token } of pending) {
       const isMade = id !== null || existing.some((one) => one.token === token)
       if (isMade || isInReview(state.order) || !log.isExclusivePrimary()) continue
@@ -254,36 +295,57 @@ export class Reconciler {
         gateway.createRefund({ payment, amount, token: request.token }, key),
       )
       // An earlier attempt may have finished since the list was read, and be the reason for the refusal.
-      if (created.id === null && isSent === true) await this.#pull(state, session, false)
+      if (created.id === null && isSent === true) await this.#pullRefunds(state, session)
       await this.#recordRefunds(state, payment, [created])
     }
   }
 
-  /** Records a payment's refunds, and first its disputes if asked to. Returns the refunds. */
-  async #pull(state: OrderState, session: Session, hasDisputes: boolean): Promise<RefundReport[]> {
-    const { refunds, disputes } = state.record
-    const id = session.payment!
-    const recorded = [...refunds, ...disputes].flatMap((one) => (one.payment === id ? (one.id ?? []) : []))
-    const payment: GatewayPayment = { id, session: session.id, recorded }
-    if (hasDisputes) await this.#recordDisputes(state, await this.#listDisputes(payment))
-    const listed = await this.client.request('refunds', (gateway) => gateway.listRefunds(payment))
-    await this.#recordRefunds(state, id, listed)
-    return listed
+  async #listRefunds(payment: GatewayPayment): Promise<RefundReport[]> {
+    return await this.client.request('refunds', (gateway) => gateway.listRefunds(payment))
   }
 
-  async #listDisputes(payment: GatewayPayment): Promise<Dispute[]> {
+  /** Records a payment's refunds, and returns them. */
+  async #pullRefunds(state: OrderState, session: Session): Promise<RefundReport[]> {
+    const refunds = await this.#listRefunds(toGatewayPayment(state.record, session))
+    await this.#recordRefunds(state, session.payment!, refunds)
+    return refunds
+  }
+
+  /**
+   * Records a payment's disputes and refunds, and returns the refunds. A dispute can return to any status, so
+   * only a look that follows a report shows that the report was not late.
+   */
+  async #pullAll(first: OrderState, session: Session, named?: string): Promise<RefundReport[]> {
+    let state = first
+    for (let count = 0; count < looksMax; count += 1) {
+      const { record } = state
+      const { order, revision = 0 } = record
+      const payment = toGatewayPayment(record, session, named)
+      const disputes = await this.#listDisputes(record, payment)
+      const isKnown = [...record.disputes, ...disputes].some(({ id }) => id === named)
+      // The order must not ship just because the provider does not show the dispute yet, or not to this key.
+      if (named !== undefined && !isKnown)
+        disputes.push({ id: named, payment: payment.id, amount: session.amount, status: 'open', reason: '' })
+      const refunds = await this.#listRefunds(payment)
+      const body = { order, payment: payment.id, disputes, refunds, revision }
+      if (mergeDisputes(record, body) === null) {
+        await this.#recordRefunds(state, payment.id, refunds)
+        return refunds
+      }
+      await this.#context.log.submit(recordDisputes, body)
+      state = (await this.#read({ order }))!
+    }
+    throw overloaded('the order keeps changing')
+  }
+
+  async #listDisputes({ disputes }: PaymentRecord, payment: GatewayPayment): Promise<Dispute[]> {
     try {
       return await this.client.request('disputes', (gateway) => gateway.listDisputes(payment))
     } catch (error) {
-      // A key without this permission is reported, and must not stop refunds.
+      // A key without this permission is a trouble, and must not stop refunds.
       if (getFailure(error) !== 'forbidden') throw error
-      return []
+      return disputes.filter((one) => one.payment === payment.id)
     }
-  }
-
-  async #recordDisputes({ record }: OrderState, disputes: Dispute[]): Promise<void> {
-    if (mergeDisputes(record, disputes) !== null)
-      await this.#context.log.submit(recordDisputes, { order: record.order, disputes })
   }
 
   async #recordRefunds({ record }: OrderState, payment: string, refunds: RefundReport[]): Promise<void> {

@@ -25,7 +25,7 @@ export function watchRemovedGateways(context: PaymentContext, isPresent: (gatewa
   let absent = new Map<string, { readonly sinceMs: number; after: string }>()
   const check = async (): Promise<void> => {
     const nowMs = clusterTime.nowMs()
-    const open = log.isPrimary() && !fence.isCopy() ? shop.payments.countOpen() : []
+    const open = log.mayRunJobs() && !fence.isCopy() ? shop.payments.countOpen() : []
     const ids = open.map(({ gateway }) => gateway).filter((gateway) => !isPresent(gateway))
     absent = new Map(ids.map((id) => [id, absent.get(id) ?? { sinceMs: nowMs, after: '' }]))
     for (const [gateway, progress] of absent) {

@@ -77,6 +77,8 @@ export function applyGivingUp(
   const { id, gateway, provider, amount } = session
   const payment = session.payment ?? id
   tables.unmatched.add({ gateway, provider, payment, session: id, order, amount, isConfirmed: false })
-  const expired = sessionReportSchema.parse({ ...session, status: 'expired' })
+  const expired = sessionReportSchema
+    .omit({ turn: true, reason: true })
+    .parse({ ...session, status: 'expired' })
   return applySession(tables, { order, session: expired }, position)
 }

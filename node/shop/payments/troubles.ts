@@ -19,7 +19,7 @@ const noMethod: Trouble = {
 
 /** Returns the worst trouble of a gateway at this node, if it has any. */
 function checkGateway(client: GatewayClient): Trouble[] {
-  const { refusal, isCheckoutFailing, lasting } = client.health()
+  const { refusal, isCheckoutFailing, lacksPermission, lasting } = client.health()
   const provider = client.definition.name
   const report = (kind: TroubleKind, sentence: Message, remedy = seeAdmin): Trouble[] => [
     { kind, nodes: [], subject: client.id, sentence, remedy },
@@ -42,6 +42,13 @@ function checkGateway(client: GatewayClient): Trouble[] {
     )
   if (isCheckoutFailing)
     return report('checkout-failing', withValues('{provider} accepts no new payments.', { provider }))
+  if (lacksPermission)
+    return report(
+      'payments-failing',
+      withValues('The {provider} key lacks a permission, so disputes or refunds may go unnoticed.', {
+        provider,
+      }),
+    )
   if (lasting.length === 0) return []
   const calls = lasting.map(({ operation }) => operation).toSorted()
   return report(

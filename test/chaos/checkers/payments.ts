@@ -1,6 +1,6 @@
 /**
- * Compares the shop's books with the providers': every payment is recorded once, and every refund is made
- * once (P21).
+ * Compares the shop's books with the providers': every payment and chargeback is recorded once, and every
+ * refund is made once (P21).
  */
 
 import type { History } from '../history.ts'
@@ -34,14 +34,41 @@ function* match(
   for (const id of byReference.keys()) yield `${what} ${id} is recorded, and no provider has it`
 }
 
+/** Returns whether an entry is a refund that a provider has refused, which only a dispute may cause. */
+function isRefusal({ disputes }: PaymentRecord, { order, status, by, reference }: LedgerEntry): boolean {
+  const isDisputed = disputes.some((one) => one.order === order)
+  return isDisputed && status === 'refund-failed' && by === 'system' && reference === ''
+}
+
+/** Checks that each dispute has taken the same on both sides, and that only a lost one holds its order. */
+function* checkDisputes({ disputes, entries, held }: PaymentRecord): Generator<string> {
+  const chargebacks = entries.filter(({ by, isChargeback }) => by === 'system' && isChargeback)
+  for (const { id, order, amount } of disputes) {
+    const own = chargebacks.filter((one) => one.reference === id && one.order === order)
+    const booked = own.reduce((total, one) => total + (one.status === 'refunded' ? 1 : -1) * one.amount, 0)
+    if (booked !== amount)
+      yield `dispute ${id} of order ${order} has taken ${amount}, and ${booked} is recorded`
+  }
+  for (const { order, reference } of chargebacks)
+    if (!disputes.some((one) => one.id === reference && one.order === order))
+      yield `chargeback ${reference} is recorded, and no provider has it`
+  for (const order of held)
+    if (sum(disputes.filter((one) => one.order === order)) === 0)
+      yield `order ${order} is held, and has lost no dispute`
+}
+
 /**
  * Checks that the providers got as much to refund as staff requested. It does not rely on the shop's keys or
  * metadata.
  */
-function* checkRequests({ refunds, entries }: PaymentRecord): Generator<string> {
+function* checkRequests(record: PaymentRecord): Generator<string> {
+  const { entries } = record
+  const refunds = record.refunds.filter(({ isAgreed }) => isAgreed !== true)
+  const refusals = entries.filter((entry) => isRefusal(record, entry))
   const requests = entries.filter(({ status, by }) => status === 'refund-requested' && by === 'admin')
   for (const order of new Set([...requests, ...refunds].map((one) => one.order))) {
-    const requested = sum(requests.filter((one) => one.order === order))
+    const refused = sum(refusals.filter((one) => one.order === order))
+    const requested = sum(requests.filter((one) => one.order === order)) - refused
     const made = sum(refunds.filter((one) => one.order === order))
     if (requested !== made)
       yield `order ${order} requested refunds of ${requested}, and the providers made ${made}`
@@ -51,7 +78,10 @@ function* checkRequests({ refunds, entries }: PaymentRecord): Generator<string> 
 /** Returns a sentence for each difference between the shop's books and the providers'. */
 export function compareWithProviders(record: PaymentRecord): string[] {
   const recorded = (status: string): LedgerEntry[] =>
-    record.entries.filter((entry) => entry.status === status && entry.by === 'system')
+    record.entries.filter(
+      (entry) =>
+        entry.status === status && entry.by === 'system' && !entry.isChargeback && !isRefusal(record, entry),
+    )
   const refunds = (status: string): ProviderTransfer[] =>
     record.refunds.filter((one) => one.status === status)
   return [
@@ -59,6 +89,7 @@ export function compareWithProviders(record: PaymentRecord): string[] {
     ...match('refund', refunds('succeeded'), recorded('refunded')),
     ...match('failed refund', refunds('failed'), recorded('refund-failed')),
     ...checkRequests(record),
+    ...checkDisputes(record),
   ]
 }
 

@@ -17,9 +17,13 @@ const failed = entry('refund-failed', 'system', 're_2', 300)
 const made = { gateway: 'stripe', id: 're_1', order: 'a', amount: 200, status: 'succeeded' }
 const captured = { gateway: 'paypal', id: 'C1', order: 'b', amount: 400 }
 const recordedCapture = { ...entry('paid', 'system', 'C1', 400), order: 'b' }
+const chargedBack = { ...entry('refunded', 'system', 'D1', 400), order: 'b', isChargeback: true } as const
+const returned = { ...chargedBack, status: 'refund-failed', amount: 100 }
 const books: PaymentRecord = {
   payments: [{ gateway: 'stripe', id: 'pi_1', order: 'a', amount: 900 }, captured],
   refunds: [made, { gateway: 'paypal', id: 're_2', order: 'a', amount: 300, status: 'failed' }],
+  disputes: [{ ...captured, id: 'D1', amount: 300 }],
+  held: ['b'],
   entries: [
     entry('paid', 'admin', 'transfer', 50),
     entry('refunded', 'admin', 'cash', 50),
@@ -29,6 +33,8 @@ const books: PaymentRecord = {
     refunded,
     entry('refund-requested', 'admin', 'second', 300),
     failed,
+    chargedBack,
+    returned,
   ],
   webhooks: { dropped: 1, doubled: 1, delayed: 1, reordered: 1, accepted: 1, crashed: 0 },
 }
@@ -95,6 +101,9 @@ test.each<[string, Partial<PaymentRecord>]>([
     replace(requested, requested, { ...requested, status: 'refunded' }),
   ],
   ['P21: refund first was acknowledged, and is lost', replace(requested)],
+  ['P21: dispute D1 of order b has taken 300, and 400 is recorded', replace(returned)],
+  ['P21: chargeback D1 is recorded, and no provider has it', { disputes: [] }],
+  ['P21: order a is held, and has lost no dispute', { held: ['a'] }],
   ['P9: 1 webhooks of providers got 500', { webhooks: { ...books.webhooks, crashed: 1 } }],
 ])('%s', (violation, change) => {
   expect(check(change)).toContain(violation)

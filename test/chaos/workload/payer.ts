@@ -59,7 +59,7 @@ export class Payer {
     // The faults can leave a short run no time for a refund.
     for (const gateway of chaosGateways)
       await until(`a refund is made at ${gateway}`, async () => {
-        if (this.#providers.listRefunds().some((one) => one.gateway === gateway)) return null
+        if (this.#providers.listRefunds().some((one) => one.gateway === gateway && !one.isAgreed)) return null
         await this.#refund(gateway)
         return 'there is none'
       })

@@ -12,6 +12,7 @@ import { compareWithProviders } from '../checkers/payments.ts'
 import { noteStuck, readPlacedOrders } from '../final.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { PaymentRecord, ProviderRefund, ProviderTransfer } from '../provider-records.ts'
+import { ChaosDisputes } from './disputes.ts'
 
 const delayMinMs = 300
 const delayMaxMs = 4_000
@@ -21,6 +22,8 @@ const lostResponseShare = 0.1
 /** The share of refunds that are pending at first, and of pending refunds and debits that fail. */
 const pendingShare = 0.3
 const failedShare = 0.25
+/** The primary finds the end of a dispute whose webhook was dropped within five minutes, mostly in one. */
+const agreementTimeoutMs = 330_000
 
 /** The gateways of a run. */
 export const chaosGateways = ['stripe', 'paypal'] as const
@@ -29,6 +32,7 @@ export const chaosGateways = ['stripe', 'paypal'] as const
 export class ChaosProviders {
   readonly #cluster: ChaosCluster
   readonly #random: SeededRandom
+  readonly #disputes: ChaosDisputes
   readonly #stripe = new StripeServer()
   readonly #paypal = new PayPalServer()
   readonly #servers = [this.#stripe, this.#paypal]
@@ -41,6 +45,7 @@ export class ChaosProviders {
   constructor(cluster: ChaosCluster, random: SeededRandom) {
     this.#cluster = cluster
     this.#random = random
+    this.#disputes = new ChaosDisputes(this.#stripe.account, this.#paypal.account, random.fork('disputes'))
   }
 
   /** Starts the servers. Returns the environment variables that point a node at them. */
@@ -81,7 +86,7 @@ export class ChaosProviders {
     return account.getSession(url).success_url
   }
 
-  /** Ends debits and pending refunds from time to time. */
+  /** Ends debits and pending refunds, and advances disputes, from time to time. */
   async work(isOver: () => boolean): Promise<void> {
     const setPending = (isPending: boolean): void => {
       this.#stripe.account.refundStatus = isPending ? 'pending' : 'succeeded'
@@ -90,8 +95,10 @@ export class ChaosProviders {
     while (!isOver()) {
       await sleep(this.#random.between(bankPauseMinMs, bankPauseMaxMs))
       this.#endTransfers()
+      this.#disputes.advance(this.listPayments())
       setPending(this.#random.chance(pendingShare))
     }
+    this.#disputes.finish()
     setPending(false)
   }
 
@@ -121,7 +128,11 @@ export class ChaosProviders {
     const findDifference = async (): Promise<string | null> =>
       compareWithProviders(await this.#read())[0] ?? null
     await noteStuck(this.#cluster, () =>
-      until('the shop agrees with Stripe and PayPal', () => findDifference().catch(String)),
+      until(
+        'the shop agrees with Stripe and PayPal',
+        () => findDifference().catch(String),
+        agreementTimeoutMs,
+      ),
     )
   }
 
@@ -151,9 +162,10 @@ export class ChaosProviders {
     const atPayPal = this.#paypal.account.listPaid().flatMap(({ capture, refunds }) =>
       refunds.map(({ id, amount, status: name, custom_id: mark }) => {
         const order = orders.get(capture.id) ?? ''
-        const token = mark.split('.')[2]
+        const isAgreed = mark === capture.custom_id
+        const token = isAgreed ? undefined : mark.split('.')[2]
         const status = name === 'COMPLETED' ? 'succeeded' : name.toLowerCase()
-        return { gateway: 'paypal', id, amount: toCents(amount), status, order, token }
+        return { gateway: 'paypal', id, amount: toCents(amount), status, order, token, isAgreed }
       }),
     )
     return [...atStripe, ...atPayPal]
@@ -165,11 +177,12 @@ export class ChaosProviders {
   }
 
   async #read(): Promise<PaymentRecord> {
-    const entries = (await readPlacedOrders(this.#cluster)).flatMap(({ id: order, history }) =>
-      history.flatMap(({ status, by, reference = '', amount, exchange }) =>
+    const orders = await readPlacedOrders(this.#cluster)
+    const entries = orders.flatMap(({ id: order, history }) =>
+      history.flatMap(({ status, by, reference = '', amount, exchange, isChargeback }) =>
         amount === undefined || exchange !== undefined
           ? []
-          : [{ order, status, by, reference, amount: amount.amount }],
+          : [{ order, status, by, reference, amount: amount.amount, isChargeback }],
       ),
     )
     const deliveries = this.#servers.flatMap((server) => server.deliveries)
@@ -177,6 +190,8 @@ export class ChaosProviders {
     return {
       payments: this.listPayments(),
       refunds: this.listRefunds(),
+      disputes: this.#disputes.list(this.listPayments()),
+      held: orders.filter((one) => one.holds?.includes('disputed') && !one.exchangeFor).map(({ id }) => id),
       entries,
       webhooks: { ...this.#faults, accepted: count(200), crashed: count(500) },
     }

@@ -31,6 +31,7 @@ type TaxDocument = { rate: string; net: Money; tax: Money }
 /** An order as staff get it. */
 export type BookedOrderDocument = Omit<OrderDocument, 'history'> & {
   exchangeFor?: { order: string }
+  holds?: string[]
   contact?: { email?: string }
   pricesIncludeTax: boolean
   discount: Money
@@ -39,6 +40,7 @@ export type BookedOrderDocument = Omit<OrderDocument, 'history'> & {
   taxes: TaxDocument[]
   history: {
     status: string
+    isChargeback?: true
     by: string
     reference?: string
     amount?: Money
@@ -144,6 +146,7 @@ export function toBookedOrder(
         amount,
         credit,
         isReturn,
+        isChargeback,
         lines,
         shipment,
         by,
@@ -158,6 +161,7 @@ export function toBookedOrder(
         previous: previous && toBookedItems(previous),
         keepsLines,
         isReturn,
+        isChargeback,
         lines,
         shipment,
         amount: amount?.amount,

@@ -94,7 +94,9 @@ export class Cashier {
       ['lost', 'won'],
     ])
     for (const status of reports) {
-      const body = { order: order.id, disputes: [{ id, payment: 'pi', amount, status, reason: '' }] }
+      const updatedMs = ['open', 'lost', 'won'].indexOf(status)
+      const disputes = [{ id, payment: 'pi', amount, status, reason: '', updatedMs }]
+      const body = { order: order.id, payment: 'pi', disputes }
       sent.outcomes[status] = 'unknown'
       const { outcome } = await this.#client.callAnyNode((_api, _host, { replica }) =>
         replica.parts.log.submit(recordDisputes, body),

@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { pickAddress } from '../../../../crdt/order-details.ts'
 import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { PaymentRecord } from '../../../../node/shop/payments/payment.ts'
 import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
@@ -12,6 +13,7 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type AddressFormOptions, addressInput } from '../../addresses/address.ts'
 import { billingInput } from '../../addresses/billing.ts'
+import { loadPaymentRecord } from '../payment/refunds.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import { formatOrderNumber, orderHref, readRevision } from './components.ts'
@@ -34,6 +36,19 @@ function toOptions({ quote, contact }: OrderRecord): AddressFormOptions {
   return quote === undefined || contact?.country === undefined ? {} : { countries: [contact.country] }
 }
 
+function protectionNotice(record: PaymentRecord | null): Html | '' {
+  const session = record?.sessions.find(
+    ({ status, addressIndex }) =>
+      (status === 'paid' || status === 'processing') && addressIndex !== undefined,
+  )
+  if (session === undefined) return ''
+  const text = t(
+    'The payment at {provider} names the shipping address. If you ship to another, you may lose seller protection in a dispute.',
+    { provider: session.provider },
+  )
+  return html`<p class="notice warning">${text}</p>`
+}
+
 const path = '/admin/orders/:id/address'
 
 const editor = new Editor({
@@ -43,7 +58,12 @@ const editor = new Editor({
     const { order } = await shop.node.orders.get(pathOrder(context))
     const { contact = {} } = order
     const value = { address: pickAddress(contact), email: contact.email, billing: contact }
-    return { order, value, revision: Number(formatRevision(shop, order)) }
+    return {
+      order,
+      record: await loadPaymentRecord(shop, order),
+      value,
+      revision: Number(formatRevision(shop, order)),
+    }
   },
   inputs: (input, { shop, stored }) => ({
     address: addressInput(shop.branding.admin, toOptions(stored.order)),
@@ -63,7 +83,10 @@ const editor = new Editor({
       by: staff.name,
     })
   },
-  layout: ({ address, email, billing, ignoreShippingRates }, { shop, stored: { order }, isRejected }) => {
+  layout: (
+    { address, email, billing, ignoreShippingRates },
+    { shop, stored: { order, record }, isRejected },
+  ) => {
     const intro = t(
       'Shipping and tax stay as they are, so the new address must have the same tax. If the order has an invoice, its page then offers a new one.',
     )
@@ -72,7 +95,7 @@ const editor = new Editor({
       listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
       isWide: true,
       formClass: 'box correction',
-      fields: html`${packingNotice(shop, order)}
+      fields: html`${packingNotice(shop, order)} ${protectionNotice(record)}
         <p>
           ${intro}
           ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}

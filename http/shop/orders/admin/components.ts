@@ -113,7 +113,8 @@ export const paymentLabels = {
 function nameStatus(shop: AppContext, order: OrderRecord): string {
   const { status, lines } = order
   if (order.isDeleted === true) return t('Deleted as spam')
-  if (status === 'placed' && order.isPaymentProcessing === true) return t('Payment processing')
+  if (status === 'placed' && order.isPaymentProcessing && !order.isShopperActionNeeded)
+    return t('Payment processing')
   if (isOpenStatus(status) && order.holds !== undefined)
     return getAmountDue(order) > 0 ? t('Unpaid') : t('Paid')
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return t('Awaiting payment')

@@ -24,7 +24,7 @@ import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billi
 import { hasZipOfOtherState, isDoubted } from '../../addresses/validation.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
-import { loadPaymentRecord } from '../payment/refunds.ts'
+import { loadPaymentRecord, mustAwaitDispute } from '../payment/refunds.ts'
 import { canChange, toVisibleOrder } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
@@ -35,6 +35,7 @@ import {
   orderCustomerCards,
   orderSideCards,
   customerPaths,
+  type AdminOrder,
 } from '../slots.ts'
 import { addressLink } from './address.ts'
 import {
@@ -162,9 +163,15 @@ function returnQuestion(first: { readonly number: string }, isLimited: boolean):
   </fieldset>`
 }
 
-function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: boolean): Html | '' {
+function cancelForm(
+  { shop, staff }: AdminVisit,
+  { order, paymentRecord }: AdminOrder,
+  isLimited: boolean,
+): Html | '' {
   if (!isOpenStatus(order.status) || hasShipment(order) || !canChange(staff, 'cancelled')) return ''
-  const advice = hasHold(order, 'disputed') ? disputedAdvice : msg('You will need to refund the payment.')
+  const advice = mustAwaitDispute(order, paymentRecord)
+    ? disputedAdvice
+    : msg('You will need to refund the payment.')
   const fields = html`<p>
       ${t('The customer will see the order as canceled.')}
       ${order.payment === undefined || order.exchangeFor ? '' : t(advice)}
@@ -175,7 +182,8 @@ function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: 
 }
 
 /** Renders the secondary actions in the page's header, and the way to the neighbors in the list. */
-function headActions(visit: AdminVisit, order: OrderRecord, others: Content, isLimited: boolean): Html {
+function headActions(visit: AdminVisit, shown: AdminOrder, others: Content, isLimited: boolean): Html {
+  const { order } = shown
   const href = orderHref(order.id)
   const hasSlip = isOpenStatus(order.status) && explainNotPacked(order) === null
   const actions = [
@@ -186,7 +194,7 @@ function headActions(visit: AdminVisit, order: OrderRecord, others: Content, isL
       : '',
     others,
     refundLinks(visit.staff, order),
-    cancelForm(visit, order, isLimited),
+    cancelForm(visit, shown, isLimited),
   ]
   return html`<div class="toolbar order-actions">${actions}</div>`
 }
@@ -203,10 +211,14 @@ function neighborLinks({ id }: OrderRecord): Html {
  * Returns the one card that asks for action: money that is due comes before goods, unless the order may ship
  * unpaid.
  */
-function findNextStep(shop: AppContext, staff: Staff, order: OrderRecord): 'payment' | 'shipment' | null {
+function findNextStep(
+  shop: AppContext,
+  staff: Staff,
+  { order, paymentRecord }: AdminOrder,
+): 'payment' | 'shipment' | null {
   if (hasHold(order, 'cancellation-requested')) return null
   const canShip = canChange(staff, 'shipped') && isReadyToShip(shop, order)
-  const isRefundDue = order.payment === 'refund-due' && !hasHold(order, 'disputed')
+  const isRefundDue = order.payment === 'refund-due' && !mustAwaitDispute(order, paymentRecord)
   const isMoneyDue = isRefundDue || order.payment === 'repayment-due' || (getAmountDue(order) > 0 && !canShip)
   return isMoneyDue && canChange(staff, 'paid') ? 'payment' : canShip ? 'shipment' : null
 }
@@ -241,7 +253,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   const title = t('Order {number}', { number: formatOrderNumber(order) })
   const typed = given ?? (context.req.query('ship') === 'in-stock' ? selectInStock(order) : {})
   const state = { typed, errors, optional: '' }
-  const next = findNextStep(shop, staff, order)
+  const next = findNextStep(shop, staff, shown)
   const steps = {
     shipment: await shipCard(visit, order, state, next === 'shipment'),
     payment: paymentCard(visit, order, state, shown.paymentRecord, next === 'payment'),
@@ -259,7 +271,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     </div>
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
-      ${headActions(visit, order, actions, 'ignoreLimits' in errors)}
+      ${headActions(visit, shown, actions, 'ignoreLimits' in errors)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
     ${erasureNotice(order)}

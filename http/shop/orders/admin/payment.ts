@@ -6,7 +6,6 @@
 import { html } from 'hono/html'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
-import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getAmountDue,
   getCashLedger,
@@ -39,7 +38,7 @@ import {
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getRefundable, type Refundable } from '../payment/refunds.ts'
+import { getRefundable, mustAwaitDispute, type Refundable } from '../payment/refunds.ts'
 import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 
@@ -189,7 +188,7 @@ function formsHtml(
   shop: AppContext,
   order: OrderRecord,
   failed: FormState,
-  refundable: Refundable,
+  record: PaymentRecord | null,
   isNext: boolean,
 ): Html {
   const isOpen = failed.typed['status'] === 'paid'
@@ -200,12 +199,13 @@ function formsHtml(
   const due = -getExpectedLedger(order).balance
   const surplus = disclosure(t('Record a surplus payment'), moneyForm(shop, order, 'paid', failed), isOpen)
   if (order.payment !== 'refund-due' || (due <= 0 && order.total > 0)) return surplus
-  if (hasHold(order, 'disputed')) {
+  if (mustAwaitDispute(order, record)) {
     const form = moneyForm(shop, order, 'refunded', failed)
     return html`<p class="notice warning">${t(disputedAdvice)}</p>
       ${disclosure(t('Record a refund that was sent already'), form, failed.typed['status'] === 'refunded')}
       ${surplus}`
   }
+  const refundable = getRefundable(record)
   const isAtGateway = due > 0 && refundable.amount > 0 && isPaidAtGateway(order)
   const refund = isAtGateway
     ? gatewayRefundForms(shop, order, { ...refundable, amount: Math.min(due, refundable.amount) }, failed)
@@ -348,7 +348,7 @@ export function paymentCard(
       ? ''
       : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
   const forms = canChange(staff, 'paid')
-    ? [formsHtml(shop, order, failed, getRefundable(record), isNext), correctionsHtml(shop, order, failed)]
+    ? [formsHtml(shop, order, failed, record, isNext), correctionsHtml(shop, order, failed)]
     : ''
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>

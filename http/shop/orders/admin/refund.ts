@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getExpectedLedger,
   getQuote,
@@ -39,6 +38,7 @@ import {
   isGatewayRefund,
   loadPaymentRecord,
   toRefundReference,
+  mustAwaitDispute,
   type Refundable,
 } from '../payment/refunds.ts'
 import { canChange } from '../permissions.ts'
@@ -269,7 +269,8 @@ function summaryHtml(
 }
 
 async function refundView(shop: AppContext, order: OrderRecord, typed: FormValues, failure: Failure = {}) {
-  const refundable = getRefundable(await loadPaymentRecord(shop, order))
+  const record = await loadPaymentRecord(shop, order)
+  const refundable = getRefundable(record)
   const draft = readRefundDraft(shop, order, typed)
   const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: t('(optional)') }
   const title = nameAction(order)
@@ -277,7 +278,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const body = html`${back}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
-    ${hasHold(order, 'disputed') ? html`<p class="notice warning">${t(disputedAdvice)}</p>` : ''}
+    ${mustAwaitDispute(order, record) ? html`<p class="notice warning">${t(disputedAdvice)}</p>` : ''}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
       <div class="columns">

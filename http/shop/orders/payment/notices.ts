@@ -74,6 +74,18 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
     ${facts} ${qrHtml} ${instructions}`
 }
 
+/** Renders the way to a payment that waits for the shopper, unless the order no longer needs it. */
+function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
+  const url = findPaymentUrl(shop, order)
+  if (url === null) return ''
+  const button = html`<a role="button" class="pay" href="${toHref(shop, url)}"
+    >${shop.i18n.t('pay.instructions')}</a
+  >`
+  return html`<div class="notice how-to-pay">
+    <p class="to-pay row spread">${shop.i18n.t('pay.open')} ${button}</p>
+  </div>`
+}
+
 /**
  * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying,
  * so confirmation may still be on its way.
@@ -83,6 +95,7 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   const { payment } = order
   if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
   if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
+  if (order.isShopperActionNeeded === true) return actionNotice(shop, order)
   if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))
   const ways = listWaysToPay(shop, order)
   const [own] = ways

@@ -15,10 +15,11 @@ export interface PaymentProvider {
   /** Returns whether shoppers are offered it, for an amount in minor units if one is given. */
   isOffered(amount?: number): boolean
   /**
-   * Returns the URL at which the shopper pays what is due for an order.
+   * Returns the URL at which the shopper pays what is due for an order. Unless `sharesAddress`, that page
+   * must not show the shipping address.
    * @throws SoukError if the provider can't take the payment now
    */
-  start(order: OrderRecord): Promise<string>
+  start(order: OrderRecord, sharesAddress: boolean): Promise<string>
   /**
    * Returns a lasting URL, if the provider needs no preparation. Otherwise links lead to the shop, which
    * calls `start`.
@@ -51,10 +52,9 @@ export function createPaymentLink(shop: AppContext, order: OrderRecord, provider
   const all = getPaymentProviders(shop)
   const direct = all.length === 1 ? all[0]!.link?.(order) : undefined
   const choice = provider === undefined || all.length === 1 ? '' : `&gateway=${provider.id}`
-  return (
-    direct ??
-    `${shop.shopUrl}/orders/${order.id}/pay?token=${getOrderLinks(shop).sign('payment', order)}${choice}`
-  )
+  // Only a link for somebody who sees the address may reveal it. The order of a lookup has no contact.
+  const token = getOrderLinks(shop).sign('payment', { ...order, sharesAddress: order.contact && true })
+  return direct ?? `${shop.shopUrl}/orders/${order.id}/pay?token=${token}${choice}`
 }
 
 /** Returns the ways to pay for an order, its own method first. */

@@ -1,11 +1,13 @@
 /** What the forms that refund an order need to know about its payments at a gateway. */
 
 import type { Context } from 'hono'
+import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   providerIdSchema,
   isPaidAtGateway,
   findSession,
+  isRefundBarred,
   listRefundable,
   type PaymentRecord,
 } from '../../../../node/shop/payments/payment.ts'
@@ -22,6 +24,12 @@ export async function loadPaymentRecord(
 ): Promise<PaymentRecord | null> {
   if (node.gateways.list().length === 0 && !isPaidAtGateway(order)) return null
   return await node.gateways.find(order.id).catch(ignoreExpected)
+}
+
+/** Returns whether staff should send no money, because a bank may return it. During an inquiry, they may. */
+export function mustAwaitDispute(order: OrderRecord, record: PaymentRecord | null): boolean {
+  const isInquiry = record?.disputes.some(({ status }) => status === 'open') && !isRefundBarred(record, order)
+  return hasHold(order, 'disputed') && isInquiry !== true
 }
 
 /** How much of an order its gateways can still refund, and the names of their providers. */

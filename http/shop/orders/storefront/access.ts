@@ -13,7 +13,7 @@ import { toPublicOrder } from '../public-order.ts'
 import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
-type Link = { readonly scope: LinkScope; readonly id: string }
+type Link = { readonly scope: LinkScope; readonly id: string; readonly sharesAddress: boolean }
 
 /** An order, as far as the visitor may see it. `link` is null for its shopper. */
 export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
@@ -44,7 +44,8 @@ export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAc
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
   if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
   const order = scope === 'order' ? found.order : toPublicOrder(found.order)
-  return { found: { ...found, order }, link: { scope, id: link.id } }
+  const sharesAddress = scope === 'order' || claims.sharesAddress === true
+  return { found: { ...found, order }, link: { scope, id: link.id, sharesAddress } }
 }
 
 /** Returns the order in the path, by the session or else by the link. Null if neither opens it. */

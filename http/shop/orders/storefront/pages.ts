@@ -124,7 +124,8 @@ function cancelForm(i18n: I18n, order: OrderRecord): Html {
  */
 function pollingAttributes({ shop, context }: Visit, access: OrderAccess, isNew: boolean, paying: number) {
   const { order } = access.found
-  const isAwaited = paying > 0 && paying < paymentPollsMax && findWayToPay(shop, order) !== null
+  const isReturning = paying > 0 && paying < paymentPollsMax && order.isPaymentProcessing !== true
+  const isAwaited = isReturning && findWayToPay(shop, order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
   const next = paying > 0 ? { paying: `${paying + 1}`, from: context.req.query('from') ?? '' } : {}
   const path = orderPath(access, '', { new: isNew ? 'true' : '', ...next })

@@ -26,6 +26,10 @@ const outage = [
 const explanations = {
   unreachable: outage,
   'server-error': outage,
+  'rate-limited': [
+    msg('{provider} limits this shop’s requests'),
+    msg('The shop asks less often until that ends. Payments and refunds catch up by themselves.'),
+  ],
   unauthorized: [
     msg('{provider} rejects the API key'),
     msg('Put a valid key into its file, and reload the nodes.'),
@@ -55,7 +59,7 @@ const remedies = {
     'Connect it on every node. Its refunds and unfinished payments wait while the primary lacks it.',
   ),
   testMode: msg(
-    'Test payments mark orders as paid, but no money moves. Switch to your live key before you open.',
+    'Test payments mark orders as paid, but no money moves. They count in your books, so refund them, and switch to your live key before you open.',
   ),
   noOrder: msg('This can follow a restore from a backup. Refund or fulfill them.'),
   unconfirmed: msg('Their provider is no longer connected, or doesn’t know them. Look them up there.'),
@@ -122,9 +126,11 @@ function listUnmatched({ backlog }: GatewayStatus): Html[] {
   })
 }
 
-function listRefunds({ i18n, node }: AppContext, { backlog }: GatewayStatus): Html[] {
+function listOrders({ i18n, node }: AppContext, { backlog }: GatewayStatus): Html[] {
   const { code } = node.catalog.currency()
-  const { failedRefunds = [], pendingRefunds = [], openDisputes = [] } = backlog ?? {}
+  if (backlog === null) return []
+  const { failedRefunds, pendingRefunds, openDisputes, unclearPayments, waitingPayments } = backlog
+  const testing = new Set(node.gateways.listInTestMode().map(({ id }) => id))
   const list = (orders: typeof failedRefunds, text: string): Html[] =>
     orders.slice(0, ordersShown).map(({ order, number, amount, provider }) => {
       const values = { amount: i18n.money(amount, code), number, provider, a: linkTo(orderHref(order)) }
@@ -132,8 +138,26 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: GatewayStatus): Ht
     })
   return [
     ...list(
-      openDisputes,
+      waitingPayments,
+      msg(
+        'The payment of {amount} for <a>order {number}</a> is waiting for you. Accept or review it in {provider}.',
+      ),
+    ),
+    ...list(
+      unclearPayments,
+      msg(
+        '{provider} has held or moved {amount} of <a>order {number}</a>, and has not said why. Look it up there.',
+      ),
+    ),
+    ...list(
+      openDisputes.filter(({ turn = 'merchant' }) => turn === 'merchant'),
       msg('The payment of {amount} for <a>order {number}</a> is disputed. Respond in {provider}.'),
+    ),
+    ...list(
+      openDisputes.filter(({ turn = 'merchant' }) => turn !== 'merchant'),
+      msg(
+        'The payment of {amount} for <a>order {number}</a> is disputed. {provider} needs nothing from you now.',
+      ),
     ),
     ...list(
       failedRefunds,
@@ -142,7 +166,19 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: GatewayStatus): Ht
       ),
     ),
     ...list(
-      pendingRefunds,
+      backlog.testPayments.filter(({ gateway }) => !testing.has(gateway)),
+      msg(
+        'Your books count a test payment of {amount} for <a>order {number}</a>. To reverse it, record a refund as sent another way, and send no money.',
+      ),
+    ),
+    ...list(
+      pendingRefunds.filter(({ turn }) => turn === 'merchant'),
+      msg(
+        'The refund of {amount} for <a>order {number}</a> is waiting for you. Check your balance at {provider}.',
+      ),
+    ),
+    ...list(
+      pendingRefunds.filter(({ turn }) => turn !== 'merchant'),
       msg(
         'The refund of {amount} for <a>order {number}</a> is pending at {provider}. You don’t need to send it again.',
       ),
@@ -153,7 +189,7 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: GatewayStatus): Ht
 /** Returns a list item for each problem with a gateway, with what to do. A shop without any has none. */
 function listProblems(shop: AppContext, status: GatewayStatus): Html[] {
   const own = [...groupConnections(status)].flatMap(([id, group]) => listGatewayProblems(status, id, group))
-  return [...own, ...listUnmatched(status), ...listRefunds(shop, status)]
+  return [...own, ...listUnmatched(status), ...listOrders(shop, status)]
 }
 
 function nodesTable(shop: AppContext, connections: readonly NodeConnection[]): Html {

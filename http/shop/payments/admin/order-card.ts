@@ -2,13 +2,17 @@
 
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import { getExpectedLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getExpectedLedger, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   canWithdraw,
   findSession,
+  getChargedBack,
+  hasOldAddress,
   isPending,
+  isRefundBarred,
   withdrawnFailure,
+  type Dispute,
   type Refund,
   type Session,
   type PaymentRecord,
@@ -36,15 +40,29 @@ const refundLabels = {
   failed: msg('Refund failed'),
 } as const
 
-const disputeLabels = { open: msg('Disputed'), lost: msg('Dispute lost'), won: msg('Dispute won') } as const
-const disputeAdvice = {
-  open: msg(
-    'Respond in {provider} before the deadline that it shows. Don’t ship or refund the order meanwhile.',
-  ),
-  lost: msg(
-    'The bank has returned the money. Don’t send it again. If you won’t get it back, cancel the order, or write it off if it has shipped.',
-  ),
+const disputeLabels = {
+  open: msg('Disputed'),
+  lost: msg('Dispute lost'),
+  won: msg('Dispute won'),
+  refunded: msg('Dispute settled by a refund'),
+  unclear: msg('Unclear'),
 } as const
+const turnTexts = {
+  shopper: msg('{provider} is waiting for the customer.'),
+  merchant: msg('{provider} is waiting for you. Open the payment there.'),
+  provider: msg('{provider} or the bank is working on it.'),
+} as const
+
+function describeReason(reason = ''): string {
+  return reason === '' ? '' : t('Reason: {reason}.', { reason })
+}
+
+function describeWait(
+  { turn = 'provider', reason }: Pick<Session, 'turn' | 'reason'>,
+  provider: string,
+): string {
+  return `${t(turnTexts[turn], { provider })} ${describeReason(reason)}`
+}
 
 function sessionLink({ node }: AppContext, { gateway, provider, payment, isLive }: Session): Html | string {
   const href = payment === null ? null : node.gateways.linkToPayment(gateway, payment, isLive)
@@ -52,19 +70,57 @@ function sessionLink({ node }: AppContext, { gateway, provider, payment, isLive 
   return html`<a href="${href}" rel="noreferrer">${t('View in {provider}', { provider })}</a>`
 }
 
-/** Renders what to do about each dispute of an order that is open or lost. */
-export function disputeNotices(
-  { shop: { i18n } }: AdminVisit,
+function adviseOnDispute(dispute: Dispute, values: { amount: string; provider: string }, mayRefund: boolean) {
+  const { status, turn = 'merchant' } = dispute
+  if (status === 'unclear')
+    return t(
+      '{provider} has held or moved {amount}, and has not said why. Nothing is booked for it, and the customer is not told. This usually clears within minutes. If not, look it up at {provider}.',
+      values,
+    )
+  const disputed = t('The customer disputed {amount}.', values)
+  if (status === 'lost') {
+    const advice = t(
+      'The bank has returned the money. Don’t send it again. If you won’t get it back, cancel the order, or write it off if it has shipped.',
+    )
+    return `${disputed} ${advice}`
+  }
+  const next =
+    turn === 'merchant' ? msg('Respond in {provider} before the deadline that it shows.') : turnTexts[turn]
+  const meanwhile = mayRefund
+    ? msg('{provider} allows a refund, which can end the dispute. It may refuse a partial one.')
+    : msg('Don’t ship or refund the order meanwhile.')
+  return `${disputed} ${t(next, values)} ${t(meanwhile, values)}`
+}
+
+function adviseOnSession({ node }: AppContext, session: Session, order: OrderRecord): string | null {
+  const { gateway, provider, status, turn, isLive } = session
+  if (status === 'processing' && turn === 'merchant') return describeWait(session, provider)
+  if (status !== 'paid' || !isOpenStatus(order.status)) return null
+  if (!isLive && node.gateways.listInTestMode().every(({ id }) => id !== gateway))
+    return t('This order was paid in test mode, so no money has arrived. Don’t ship it.')
+  if (!hasOldAddress(session, order)) return null
+  return t(
+    'The address was changed after the payment. The seller protection of {provider} may not cover it.',
+    { provider },
+  )
+}
+
+/** Renders what staff should know about an order's payments and disputes before they ship or refund it. */
+export function gatewayNotices(
+  { shop }: AdminVisit,
   { order, paymentRecord: record }: AdminOrder,
-): Html {
-  return html`${record?.disputes.map(({ status, amount, payment }) =>
-    status === 'won' || (status === 'lost' && !hasHold(order, 'disputed'))
-      ? ''
-      : html`<p class="notice warning">
-          ${t('The customer disputed {amount}.', { amount: i18n.money(amount, order.currency) })}
-          ${t(disputeAdvice[status], { provider: findSession(record, payment)?.provider ?? '' })}
-        </p>`,
-  )}`
+): Html | '' {
+  if (record === null) return ''
+  const disputes = record.disputes.flatMap((dispute) => {
+    const { status, amount, payment } = dispute
+    const isHeld = (status === 'lost' || status === 'unclear') && hasHold(order, 'disputed')
+    if (status !== 'open' && !isHeld) return []
+    const provider = findSession(record, payment)?.provider ?? ''
+    const values = { amount: shop.i18n.money(amount, order.currency), provider }
+    return adviseOnDispute(dispute, values, !isRefundBarred(record, order))
+  })
+  const sessions = record.sessions.flatMap((session) => adviseOnSession(shop, session, order) ?? [])
+  return html`${[...disputes, ...sessions].map((text) => html`<p class="notice warning">${text}</p>`)}`
 }
 
 function explainRefund(
@@ -73,10 +129,9 @@ function explainRefund(
   record: PaymentRecord,
   isRemoved: boolean,
 ): string {
-  const { disputes } = record
   const { provider } = findSession(record, refund.payment)!
   const { status, failure } = refund
-  const isDue = getExpectedLedger(order).balance < 0 && disputes.every((one) => one.status !== 'open')
+  const isDue = getExpectedLedger(order).balance < 0 && !isRefundBarred(record, order)
   if (failure === withdrawnFailure) return ''
   if (status === 'failed') {
     const reason = t('Reason: {reason}.', {
@@ -96,6 +151,7 @@ function explainRefund(
     return t('It is sent as soon as {provider} responds. Don’t send it again.', { provider })
   if (status === 'succeeded' && refund.recorded === null)
     return t('The order’s balance does not count it yet.')
+  if (status === 'pending' && refund.turn !== undefined) return describeWait(refund, provider)
   return isPending(refund)
     ? t('{provider} is processing it. If your balance there is too low, add funds.', { provider })
     : ''
@@ -113,18 +169,25 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
       <span class="number">${i18n.money(amount, order.currency)}</span>
     </li>`
   const sessions = record.sessions.flatMap((session) => {
-    const { status, amount, isLive } = session
+    const { status, amount, isLive, provider, reason } = session
     if (status === 'expired') return []
     const label = t(sessionLabels[status])
-    return [item(isLive ? label : t('{label} (test mode)', { label }), amount, sessionLink(shop, session))]
+    const remark = status === 'processing' ? describeWait(session, provider) : describeReason(reason)
+    const detail = html`${remark} ${sessionLink(shop, session)}`
+    return [item(isLive ? label : t('{label} (test mode)', { label }), amount, detail)]
   })
   const refunds = record.refunds.map((refund) => {
     const label = refund.failure === withdrawnFailure ? t('Refund withdrawn') : t(refundLabels[refund.status])
     return item(label, refund.amount, explainRefund(refund, order, record, isRemoved(refund)))
   })
-  const disputes = record.disputes.map(({ status, amount, reason }) =>
-    item(t(disputeLabels[status]), amount, t('Reason: {reason}.', { reason })),
-  )
+  const disputes = record.disputes.map((dispute) => {
+    const { status, amount, reason } = dispute
+    return item(
+      t(disputeLabels[status]),
+      status === 'lost' ? getChargedBack(dispute) : amount,
+      describeReason(reason),
+    )
+  })
   const action = `${orderHref(order.id)}/refunds/withdraw`
   const withdrawal = html`<form method="post" action="${action}" class="needs-write">
     <p>

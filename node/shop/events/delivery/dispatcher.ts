@@ -220,7 +220,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     this.#dropOutdatedQueues()
     if (term !== this.#term) {
       this.#term = null
-      if (term !== null && readers.length > 0) this.#takeOver(term)
+      if (term !== null && readers.length > 0 && log.mayRunUrgentJobs()) this.#takeOver(term)
     }
     if (this.#term === null) return
     this.#syncSubscriptions(readers)

@@ -1,6 +1,6 @@
 /** Replaces the contact of an order. */
 
-import { isSameContact, type Contact } from '../../../../crdt/order-details.ts'
+import { isSameContact, pickAddress, type Contact } from '../../../../crdt/order-details.ts'
 import type { EntryPosition } from '../../../core/log/commands.ts'
 import { failed } from '../../../core/module.ts'
 import { normalizeEmail } from '../../../util/email.ts'
@@ -86,7 +86,12 @@ export function applyCorrection(
   if (rejection !== null) return reject(rejection, before)
   const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
   const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }
-  const after = withHistory({ ...before, contact, ...emailChange }, [
+  const isSameAddress = isSameContact(
+    { ...pickAddress(contact), phone: '' },
+    { ...pickAddress(before.contact), phone: '' },
+  )
+  const addressChange = isSameAddress ? {} : { addressChangeIndex: position.index }
+  const after = withHistory({ ...before, contact, ...emailChange, ...addressChange }, [
     ...history,
     createEntry('changed', correction, position.atMs),
   ])

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
 import { connectMollie } from '../../../fixtures/mollie.ts'
 import { signEvent } from '../../../fixtures/paypal/account.ts'
 import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
@@ -144,4 +145,62 @@ test('the merchant’s text names the payment page, at the checkout and on its b
   expect((await shopper.open('/checkout')).text).toMatch(/"online:page"[^]*Klarna/)
   const { id } = await order('online:stripe')
   expect((await shopper.open(`/orders/${id}`)).text).toMatch(/gateway=page"\s*>Klarna</)
+})
+
+test('PayPal gets the address, but not by the link of a lookup, and staff who change it are warned', async () => {
+  const { app, paypal, order, read } = await start()
+  const { account } = paypal
+  const { id, url } = await order('online:paypal')
+  const { number, paymentUrl } = await read(`orders/${id}`)
+  const open = async (link: string) => account.getOrder((await followLink(app, link)).headers.get('refresh')!)
+  const openOwn = () => open(`${String(paymentUrl)}&gateway=paypal`)
+  const move = async (address: string) => {
+    const { contact } = (await app.node.orders.get(id as OrderId)).order
+    await app.node.orders.correctContact(id as OrderId, { contact: { ...contact, address } })
+  }
+  expect(account.getOrder(url).unit.shipping?.address['address_line_1']).toBe(ada.address)
+  await move('2 New St')
+  expect((await openOwn()).unit.shipping?.address['address_line_1']).toBe('2 New St')
+
+  const { text } = await new Shopper(app).post('/find-order', { number: String(number), email: ada.email })
+  const [link] = /\/orders\/\w+\/pay\?token=[\w.-]+/.exec(text)!
+  expect(
+    (await open(`${new URL(link, String(paymentUrl)).href}&gateway=paypal`)).unit.shipping,
+  ).toBeUndefined()
+
+  account.approve((await openOwn()).id)
+  await app.node.gateways.receiveWebhook('paypal', signEvent(account.events.at(-1)!))
+  const clerk = await AdminClient.at(app)
+  expect((await clerk.get(`/admin/orders/${id}/address`)).text).toContain('may lose seller protection')
+  await move('3 Other St')
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('was changed after the payment')
+})
+
+test('staff see why a payment is pending, and the dashboard lists it when it is their turn', async () => {
+  const { app, paypal, order } = await start()
+  const { account } = paypal
+  const { id, url } = await order('online:paypal')
+  const clerk = await AdminClient.at(app)
+  const deliver = () => app.node.gateways.receiveWebhook('paypal', signEvent(account.events.at(-1)!))
+  const isListedAfter = async (status: 'PENDING' | 'COMPLETED', reason?: string) => {
+    account.settleCapture(url, status, reason)
+    await deliver()
+    return (await clerk.get('/admin')).text.includes('Accept or review it in PayPal')
+  }
+  account.approve(url, 'PENDING')
+  await deliver()
+  expect(await isListedAfter('PENDING', 'PENDING_REVIEW')).toBe(false)
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('Reason: pending review')
+  expect(await isListedAfter('PENDING', 'RECEIVING_PREFERENCE_MANDATES_MANUAL_ACTION')).toBe(true)
+  expect(await isListedAfter('COMPLETED')).toBe(false)
+})
+
+test('a session ends when staff switch its order to payment on delivery', async () => {
+  const { app, stripe, order } = await start()
+  const { id } = await order('online:stripe')
+  const put = (path: string, json: object) =>
+    fetchFrom(app, `/api/admin/${path}`, { method: 'PUT', headers: asAdmin, json })
+  await put('payment-methods', { onDelivery: { enabled: true } })
+  expect((await put(`orders/${id}/payment-method`, { paymentMethod: 'on-delivery' })).status).toBe(200)
+  await expect.poll(() => stripe.account.sessions).toMatchObject([{ status: 'expired' }])
 })

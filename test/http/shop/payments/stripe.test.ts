@@ -38,7 +38,7 @@ async function start(options: ShopOptions = {}, contact?: object) {
     const sent = { headers: { 'stripe-signature': signature }, type: 'application/json', body }
     return fetchFrom(app, '/api/stripe/webhook', sent)
   }
-  const pay = async (method?: 'debit') => {
+  const pay = async (method?: 'debit' | 'voucher') => {
     await openPaymentPage()
     stripe.account.pay(stripe.account.sessions[0]!.id, method)
     await deliver()
@@ -201,4 +201,41 @@ test('during a dispute, no page asks for a refund, and its chargeback counts bes
     payment: 'repayment-due',
   })
   expect((await (await AdminClient.at(app)).get('/admin')).text).toContain('open=unresolved')
+})
+
+test('during an inquiry, the pages offer the refund that ends it', async () => {
+  const { account, id, admin, deliver, pay } = await start()
+  await pay()
+  await admin(`/api/admin/orders/${id}/cancel`, { method: 'POST' })
+  account.dispute('pi_1', 'warning_needs_response')
+  await deliver()
+  const { text } = await admin(`/admin/orders/${id}`)
+  expect(text).toMatch(/Stripe allows a refund[^]*Refund \$129.99 through Stripe/)
+  expect(text).not.toContain('Send no money')
+  await admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'a' } })
+  await expect.poll(() => account.refunds).toMatchObject([{ amount: 12_999 }])
+})
+
+test('the payment link of a shopper who has yet to pay a voucher leads to it', async () => {
+  const { account, app, id, admin, read, pay, deliver, openPaymentPage } = await start()
+  await pay('voucher')
+  const { text } = await followLink(app, account.sessions[0]!.success_url!)
+  expect(text).toContain('View payment instructions')
+  expect(text).not.toContain('need to do anything')
+  expect((await openPaymentPage()).headers.get('refresh')).toBe(`0; url=${account.pageUrl}/voucher/pi_1`)
+  expect((await admin(`/admin/orders/${id}`)).text).toContain('Stripe is waiting for the customer')
+  account.settleDebit(account.sessions[0]!.id, 'succeeded')
+  await deliver()
+  expect(await read()).not.toHaveProperty('isShopperActionNeeded')
+})
+
+test('a shop that has gone live lists its test payments until they are reversed', async () => {
+  const { stripe, account, id, admin, pay } = await start()
+  await pay()
+  expect((await admin('/admin')).text).toContain('They count in your books')
+  stripe.useKey((account.key = 'sk_live_fake'))
+  expect((await admin('/admin')).text).toContain('a test payment of $129.99')
+  expect((await admin(`/admin/orders/${id}`)).text).toContain('no money has arrived')
+  await admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'test', manual: true } })
+  expect((await admin('/admin')).text).not.toContain('a test payment of')
 })

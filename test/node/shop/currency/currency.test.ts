@@ -8,8 +8,8 @@ import { newCluster, startCluster, type SimulatedCluster } from '../../../fixtur
 import type { Host } from '../../../sim/machines/host.ts'
 
 const listCurrencies = ({ up }: SimulatedCluster) => up.map(({ api }) => api.catalog.currency())
-const forints = (digits: number, nodes: number) =>
-  Array.from({ length: nodes }, () => ({ code: 'HUF', digits }))
+const rupees = (digits: number, nodes: number) =>
+  Array.from({ length: nodes }, () => ({ code: 'PKR', digits }))
 
 test.each([
   ['HUF', 2],
@@ -22,7 +22,7 @@ test.each([
   ['BGN', undefined],
   ['XAU', undefined],
   ['EUO', undefined],
-])('%s has %s digits in a new shop', (code, digits) => {
+])('%s has %s digits in ISO 4217', (code, digits) => {
   expect(findIsoCurrency(code)?.digits).toBe(digits)
 })
 
@@ -38,24 +38,24 @@ test('--currency must name the shop’s currency, or a current one if there is n
 })
 
 test('voters, non-voters and a restored cluster use the digits that the shop was created with', async () => {
-  const cluster = await startCluster({ nodes: 3, eligible: 2, nodeConfig: { currency: 'HUF' } })
+  const cluster = await startCluster({ nodes: 3, eligible: 2, nodeConfig: { currency: 'PKR' } })
   const [voter, , nonVoter] = cluster.hosts as [Host, Host, Host]
-  expect(listCurrencies(cluster)).toEqual(forints(2, 3))
-  expect(nonVoter.running.stores.shop.currency.get()).toEqual({ code: 'HUF', digits: 2 })
+  expect(listCurrencies(cluster)).toEqual(rupees(2, 3))
+  expect(nonVoter.running.stores.shop.currency.get()).toEqual({ code: 'PKR', digits: 2 })
   const restored = await restoredCluster(await cluster.run(takeBackup(voter)))
-  expect(listCurrencies(restored)).toEqual(forints(2, 3))
+  expect(listCurrencies(restored)).toEqual(rupees(2, 3))
 })
 
 test('a shop keeps its stored digits after ISO changes them, also restored with the same flag', async () => {
-  const nodeConfig = { currency: 'HUF' }
+  const nodeConfig = { currency: 'PKR' }
   const cluster = await startCluster({ nodes: 1, nodeConfig })
   const [host] = cluster.hosts as [Host]
   const { shop } = host.running.stores
   const digestWithIsoDigits = computeStateDigest(shop)
-  shop.transaction((tables) => tables.currency.set({ code: 'HUF', digits: 0 }))
+  shop.transaction((tables) => tables.currency.set({ code: 'PKR', digits: 0 }))
   expect(computeStateDigest(shop)).not.toBe(digestWithIsoDigits)
   const restored = await restoredCluster(await cluster.run(takeBackup(host)), { eligible: 2, nodeConfig })
-  expect(listCurrencies(restored)).toEqual(forints(0, 3))
+  expect(listCurrencies(restored)).toEqual(rupees(0, 3))
 })
 
 test('a node with another --currency is not admitted', async () => {

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { checkGateway } from '../../../../node/shop/payments/check.ts'
-import { createEnvironment } from '../../../fixtures/gateways.ts'
+import { createEnvironment, recipient } from '../../../fixtures/gateways.ts'
 import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 
 describe.for(gatewayIds)('%s', (gateway) => {
@@ -112,6 +112,18 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(shop.steps).toEqual(['paid 2000', 'refunded 300'])
     expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ gateway, order: lost }])
     expect(provider.readBooks()).toEqual({ payments: [2_000, 2_000], refunds: [300] })
+  })
+
+  test('a session has the recipient, unless the provider refuses it or the visitor may not see it', async () => {
+    const { shop, provider } = await start()
+    const first = await shop.open(gateway, shop.id, { recipient })
+    expect(provider.readPostalCode()).toBe(recipient.postalCode)
+    expect(await shop.open(gateway, shop.id, { recipient })).toBe(first)
+    expect(await shop.open(gateway)).not.toBeOneOf(['', first])
+    expect(provider.readPostalCode()).toBeUndefined()
+    const refused = { recipient: { ...recipient, postalCode: '' } }
+    expect(await shop.open(gateway, await shop.place(), refused)).not.toBe('')
+    expect(await shop.listProblems()).toEqual([])
   })
 
   test('the check of a sandbox pays and refunds', async () => {

@@ -2,6 +2,7 @@
 
 import type { Webhook } from '../../../../node/shop/payments/gateway.ts'
 import type { GatewayPort } from '../../../../node/shop/payments/port.ts'
+import type { CheckoutPage } from '../../../../node/shop/payments/reconciler.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { toCents, type Loss } from '../../../fixtures/gateways.ts'
 import { connectMollie } from '../../../fixtures/mollie.ts'
@@ -23,7 +24,16 @@ export type Provider = {
   /** Ends an open session, if the shop can't. */
   readonly timeOut: (url: string) => void
   readonly refundInDashboard: (url: string, amount: number) => unknown
-  readonly chargeBack: (url: string) => void
+  /** Opens or reopens a dispute, if the provider tells of one before its decision. */
+  readonly openDispute: (url: string) => void
+  /** Loses a dispute, by default with all of the payment. */
+  readonly chargeBack: (url: string, amount?: number) => void
+  /** Wins a dispute, also one that was lost. */
+  readonly winDispute: (url: string) => void
+  /** Ends a complaint by agreeing to a refund at the provider. */
+  readonly agree: (url: string, amount: number) => unknown
+  /** The postal code on the newest session. */
+  readonly readPostalCode: () => string | undefined
   /** Decides what the network loses of a request that reads or writes. */
   readonly lose: (decide: (kind: 'read' | 'write') => Loss) => void
   readonly expireKeys: () => void
@@ -60,7 +70,20 @@ export class GatewayShop extends StripeShop {
       settle: (url, outcome) => account.settleDebit(url, outcome === 'paid' ? 'succeeded' : 'failed'),
       timeOut: () => undefined,
       refundInDashboard: (url, amount) => account.refundInDashboard(getPayment(url), amount),
-      chargeBack: (url) => account.dispute(getPayment(url), 'lost'),
+      openDispute: (url) => account.dispute(getPayment(url)),
+      chargeBack: (url, amount) => account.dispute(getPayment(url), 'lost', amount),
+      winDispute: (url) => account.dispute(getPayment(url), 'won'),
+      agree: (url, amount) => {
+        account.dispute(getPayment(url), 'warning_needs_response')
+        account.refundInDashboard(getPayment(url), amount)
+        account.dispute(getPayment(url), 'warning_closed')
+      },
+      readPostalCode: () => {
+        const { body } = account.requests.findLast(({ path }) => path === '/v1/checkout/sessions')!
+        return (
+          new URLSearchParams(body).get('payment_intent_data[shipping][address][postal_code]') ?? undefined
+        )
+      },
       lose: (decide) => (this.lose = ({ method }) => decide(toKind(method))),
       expireKeys: () => account.expireKeys(),
       listWebhooks: () => account.events.map(toWebhook),
@@ -80,10 +103,11 @@ export class GatewayShop extends StripeShop {
       settle: (url, outcome) => account.settleCapture(url, outcome === 'paid' ? 'COMPLETED' : 'DECLINED'),
       timeOut: () => undefined,
       refundInDashboard: (url, amount) => account.refundInDashboard(url, amount),
-      chargeBack: (url) => {
-        account.dispute(url, 'BUYER')
-        account.reverse(url)
-      },
+      openDispute: (url) => account.dispute(url),
+      chargeBack: (url, amount) => account.dispute(url, 'BUYER', amount),
+      winDispute: (url) => account.dispute(url, 'SELLER'),
+      agree: (url, amount) => account.dispute(url, 'OFFER', amount),
+      readPostalCode: () => account.orders.at(-1)!.unit.shipping?.address['postal_code'],
       lose: (decide) => {
         this.paypal.lose = ({ method, url }) =>
           decide(url.pathname.startsWith('/v1/') ? 'read' : toKind(method))
@@ -106,7 +130,11 @@ export class GatewayShop extends StripeShop {
       settle: (url, outcome) => account.setStatus(url, outcome),
       timeOut: (url) => account.setStatus(url, 'expired'),
       refundInDashboard: (url, amount) => account.refund(url, amount),
-      chargeBack: (url) => account.chargeBack(url),
+      openDispute: () => undefined,
+      chargeBack: (url, amount) => account.chargeBack(url, amount),
+      winDispute: (url) => account.reverseChargebacks(url),
+      agree: (url, amount) => account.refund(url, amount),
+      readPostalCode: () => account.payments.at(-1)!.shippingAddress?.postalCode,
       lose: (decide) => (this.mollie.lose = ({ method }) => decide(toKind(method))),
       expireKeys: () => account.expireKeys(),
       listWebhooks: () => [...account.webhooks],
@@ -121,8 +149,10 @@ export class GatewayShop extends StripeShop {
   }
 
   /** Returns the page of a session at a gateway, or an empty text if the shopper should not pay. */
-  async open(gateway: string, id = this.id): Promise<string> {
-    return (await this.cluster.run(this.node.api.gateways.startCheckout(id, page, gateway))) ?? ''
+  async open(gateway: string, id = this.id, more: Partial<CheckoutPage> = {}): Promise<string> {
+    return (
+      (await this.cluster.run(this.node.api.gateways.startCheckout(id, { ...page, ...more }, gateway))) ?? ''
+    )
   }
 
   /** Pays at a gateway, waits until the shop has nothing left to do, and returns the session's page. */

@@ -1,11 +1,11 @@
-/** What only a gateway that captures has to get right, and how PayPal shows money that goes back. */
+/** What only a gateway that captures has to get right. */
 
 import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { checkGateway } from '../../../../node/shop/payments/check.ts'
-import { toKey } from '../../../../node/shop/payments/guard.ts'
+import { GuardedGateway, toKey } from '../../../../node/shop/payments/guard.ts'
 import { restoredCluster } from '../../../fixtures/backups.ts'
-import { createEnvironment, openGateway } from '../../../fixtures/gateways.ts'
+import { createEnvironment, openGateway, recipient } from '../../../fixtures/gateways.ts'
 import { problem, signEvent, type PayPalAccount } from '../../../fixtures/paypal/account.ts'
 import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
 import { GatewayShop } from './gateway-shop.ts'
@@ -89,6 +89,18 @@ test.for(['refused', 'DECLINED'] as const)(
   },
 )
 
+test('after a capture that fails for its address, the next session has none', async () => {
+  const shop = await new GatewayShop().start()
+  const { account } = shop.paypal
+  account.intercept = (request) => (isCapture(request) ? problem(422, 'SHIPPING_ADDRESS_INVALID') : undefined)
+  account.approve(await shop.open('paypal', shop.id, { recipient }))
+  await shop.open('paypal', shop.id, { recipient })
+  expect(account.orders.map(({ urls }) => urls.shipping_preference)).toEqual([
+    'SET_PROVIDED_ADDRESS',
+    'NO_SHIPPING',
+  ])
+})
+
 test('an order that PayPal has discarded gets a new session, and is no problem', async () => {
   const { shop, account, url } = await startOpen()
   account.discardOrders()
@@ -132,57 +144,6 @@ test('a refund in the dashboard is found although PayPal lists no event', async 
   shop.skipHours(2)
   await shop.waitFor(() => getLedger(shop.order).refunded > 0)
   expect(shop.steps).toEqual(['paid 2000', 'refunded 100'])
-})
-
-/** With `forget`, PayPal no longer lists the events, and with `purge` no longer the dispute. */
-type Step = 'open' | 'lose' | 'win' | 'reverse' | 'refund' | 'forget' | 'purge'
-
-test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: number }>([
-  { steps: ['reverse', 'forget'], refunded: 2_000, credited: 0 },
-  { steps: ['reverse'], listsReversals: false, refunded: 2_000, credited: 0 },
-  { steps: ['open', 'reverse', 'lose', 'forget'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'lose', 'reverse', 'win'], refunded: 0, credited: 0 },
-  { steps: ['open', 'reverse', 'win', 'forget'], refunded: 0, credited: 0 },
-  { steps: ['open', 'reverse', 'lose', 'purge'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'win', 'lose', 'reverse'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'win', 'reverse'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'refund', 'lose', 'purge'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'refund', 'lose'], refunded: 2_000, credited: 0 },
-  { steps: ['open', 'refund', 'win'], refunded: 2_000, credited: 2_000 },
-])('money that goes back counts once: $steps', async ({ steps, listsReversals = true, ...ledger }) => {
-  const shop = await new GatewayShop().start()
-  const { account } = shop.paypal
-  account.listsReversals = listsReversals
-  const url = await shop.payAt('paypal')
-  const actions: Record<Step, () => void> = {
-    open: () => account.dispute(url),
-    lose: () => account.dispute(url, 'BUYER'),
-    win: () => account.dispute(url, 'SELLER'),
-    reverse: () => account.reverse(url),
-    refund: () => account.refundInDashboard(url, 2_000),
-    forget: () => {
-      account.events.length = 0
-      shop.skipHours(2)
-    },
-    purge: () => void account.disputes.pop(),
-  }
-  for (const step of steps) {
-    actions[step]()
-    await shop.deliverAll('paypal')
-    if (step === 'forget') await shop.pass(11_000)
-  }
-  expect(getLedger(shop.order)).toMatchObject(ledger)
-})
-
-test('a dispute that PayPal shows only after its reversal was recorded takes no more money', async () => {
-  const shop = await new GatewayShop().start()
-  const { account } = shop.paypal
-  account.intercept = ({ url }) => (url.pathname.includes('disputes') ? problem(403) : undefined)
-  shop.providers.paypal.chargeBack(await shop.payAt('paypal'))
-  await shop.deliverAll('paypal')
-  account.intercept = () => undefined
-  await shop.deliverAll('paypal')
-  expect(shop.steps).toEqual(['paid 2000', 'refunded 2000'])
 })
 
 const isRefund = ({ url }: { url: URL }): boolean => url.pathname.endsWith('/refund')
@@ -274,8 +235,8 @@ test('a webhook needs PayPal’s confirmation of its exact bytes', async () => {
 test.for([
   { code: 'EUR', amount: 5, value: '0.05' },
   { code: 'JPY', amount: 500, value: '500' },
-  { code: 'HUF', amount: 50_000, value: '500' },
-  { code: 'HUF', amount: 50_050, value: null },
+  { code: 'HUF', amount: 4_241, value: '4241' },
+  { code: 'TWD', amount: 99, value: '99' },
   { code: 'KWD', amount: 1_000, value: null },
 ])('$amount in $code is $value at PayPal', async ({ code, amount, value }) => {
   const { account, port } = connectPayPal()
@@ -295,4 +256,10 @@ test.for([
   const steps = await checkGateway(paypal.port, { ...createEnvironment(currency), ...options })
   expect(steps).toMatchObject([{ isPassed: false, detail: expect.stringMatching(detail) }])
   expect(paypal.account.exchanges).toEqual([])
+})
+
+test('a shop that was created with two digits for HUF is offered PayPal for whole amounts', () => {
+  const environment = { ...createEnvironment(), currency: { code: 'HUF', digits: 2 } }
+  const gateway = new GuardedGateway(connectPayPal().port, environment)
+  expect([50_000, 50_050].filter((amount) => gateway.canCharge(amount))).toEqual([50_000])
 })

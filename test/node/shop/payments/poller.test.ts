@@ -1,7 +1,11 @@
-/** One object that Stripe fails to return must not hide the others. */
+/** One object that fails must not stop the others, or the cluster. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { application } from '../../../../node/modules.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { recordSession } from '../../../../node/shop/payments/commands.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { Killed } from '../../../sim/machines/disk.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test(
@@ -24,3 +28,25 @@ test(
     await shop.waitFor(() => getLedger(shop.order).refunded === 100)
   },
 )
+
+test('a payment that ends two primaries is not recorded by a third while they are gone', async () => {
+  const shop = new StripeShop()
+  await shop.gateway.load()
+  const cluster = (shop.cluster = await stockedCluster(5, { stripe: shop.gateway }))
+  cluster.mayLog = /a command has failed/
+  await cluster.poll(
+    'there are five voters',
+    () => cluster.primary?.parts.raftDriver.config.voters.length === 5,
+  )
+  shop.id = await shop.place()
+  shop.account.pay(await shop.checkOut())
+  using apply = vi.spyOn(application.commands.get(recordSession), 'apply').mockImplementation((rows) => {
+    cluster.up.find(({ parts }) => parts.shop === rows)!.kill()
+    throw new Killed('out of memory')
+  })
+  await shop.waitFor(() => cluster.up.length === 3)
+  await shop.pass(8_000)
+  expect(apply).toHaveBeenCalledTimes(2)
+  apply.mockRestore()
+  await shop.waitFor(() => shop.order.status === 'paid')
+})

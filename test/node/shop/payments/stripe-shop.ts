@@ -16,6 +16,7 @@ import { Customer } from '../orders/customer.ts'
 export const page = {
   title: 'Order',
   email: 'ada@example.com',
+  recipient: null,
   locale: 'en',
   paidUrl: 'https://shop.example/paid',
   unpaidUrl: 'https://shop.example/unpaid',

@@ -72,3 +72,23 @@ test('forged webhooks, and an order that the provider rejects, raise no trouble'
     expect(listKinds(shop.node)).toEqual([])
   }
 })
+
+test('a provider that rejects the shop’s return URLs is a trouble', async () => {
+  const shop = await new StripeShop().start()
+  shop.account.intercept = ({ body }) =>
+    body.includes('shop.example') ? errorResponse(400, 'url_invalid', 'not allowed') : undefined
+  await expect(shop.checkOut()).rejects.toThrow('not allowed')
+  await expectKinds(shop.cluster, ['checkout-failing'])
+})
+
+test('a voter that lacks the gateway of an open payment is a trouble until that has ended', async () => {
+  const shop = await new StripeShop().start()
+  const url = await shop.checkOut()
+  const voter = shop.cluster.hosts.findLast((host) => host !== shop.cluster.primary)!
+  voter.ports = { ...voter.ports, gatewayPorts: [] }
+  voter.kill()
+  await shop.cluster.bringBack(voter)
+  await expectKinds(shop.cluster, ['payments-failing'])
+  shop.account.pay(url)
+  await expectKinds(shop.cluster, [])
+})

@@ -1,0 +1,233 @@
+/**
+ * Reads what has happened to the money of a payment at PayPal. Its order lists refunds, the holds of disputes
+ * and their settlements alike, so only a dispute or an event that names one of them says what it is. See
+ * docs/internals/real-services.md for the sources.
+ */
+
+import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '../../shop/payments/gateway.ts'
+import {
+  findToken,
+  isHeld,
+  listPayments,
+  readAmount,
+  toWords,
+  type Dispute,
+  type Money,
+  type Order,
+  type Refund,
+} from './paypal-objects.ts'
+
+/** What PayPal shows of a payment. A dispute is null if it is known, but can't be read. */
+type Shown = {
+  readonly unit: Order['purchase_units'][number]
+  readonly disputes: readonly (Dispute | null)[]
+  readonly reversals: readonly Refund[]
+}
+
+const reversalsMax = 20
+const turns: Record<string, Turn> = {
+  OPEN: 'merchant',
+  WAITING_FOR_SELLER_RESPONSE: 'merchant',
+  WAITING_FOR_BUYER_RESPONSE: 'shopper',
+}
+/** The reasons of an outcome that the merchant has offered or agreed to. */
+const agreedPattern = /^(INQUIRY_OFFER|PARTIAL_REFUND|SELLER_(AGREED|ISSUED|ACCEPTED))_/
+const buyerOutcomes = new Set(['RESOLVED_BUYER_FAVOUR', 'ACCEPTED'])
+/** With `RESOLVED_WITH_PAYOUT`, PayPal pays the buyer and the seller keeps the money. */
+const sellerOutcomes = new Set([
+  'RESOLVED_SELLER_FAVOUR',
+  'RESOLVED_WITH_PAYOUT',
+  'CANCELED_BY_BUYER',
+  'DENIED',
+  'NONE',
+])
+
+/** Returns whether Souk has created a refund, or has recorded it as one. */
+export function isKnownRefund(refund: Refund, { recorded, disputes }: GatewayPayment): boolean {
+  return findToken(refund) !== null || (recorded.includes(refund.id) && !disputes.includes(refund.id))
+}
+
+/** Returns whether an item has moved no money. A real refund that is pending or has failed is an eCheck. */
+export function isHold(refund: Refund, payment: GatewayPayment): boolean {
+  const isReal = refund.status === 'COMPLETED' || refund.status_details?.reason === 'ECHECK'
+  return !isReal && !isKnownRefund(refund, payment)
+}
+
+/** What is older than a dispute can't be its settlement. */
+function precedes({ create_time: time = '' }: Refund, dispute: Dispute): boolean {
+  return Date.parse(time) < Date.parse(dispute.create_time)
+}
+
+function listNamed({ refund_details: details }: Dispute): string[] {
+  return details?.transactions?.map(({ id }) => id) ?? []
+}
+
+function hasAdjudication({ adjudications = [] }: Dispute, type: string): boolean {
+  return adjudications.some((one) => one.type === type)
+}
+
+/** Returns the movements of the merchant's money, without holds and fees. */
+function listMovements({ fund_movements: movements, money_movements: older = [] }: Dispute) {
+  return (movements ?? older).filter(({ party, affected_party: affected = '', reason }) => {
+    return ['SELLER', 'RECEIVER'].includes(party ?? affected) && !/^HOLD_|_FEE$/.test(reason)
+  })
+}
+
+/** Returns the sum in minor units, or NaN if an amount is missing or in another currency. */
+function sumMoney(host: GatewayHost, amounts: readonly (Money | undefined)[]): number {
+  return amounts.reduce(
+    (total, money) =>
+      money?.currency_code === host.currency.code ? total + readAmount(host, money) : Number.NaN,
+    0,
+  )
+}
+
+/**
+ * Returns what a dispute has taken from the merchant besides `refunds`, or NaN if one of its movements is of
+ * an unknown kind, or may belong to another payment.
+ */
+function sumTaken(host: GatewayHost, dispute: Dispute, refunds: readonly Refund[]): number {
+  const movements = listMovements(dispute)
+  if (movements.length === 0) return 0
+  const isKnown = movements.every(({ reason }) => reason === 'DISPUTE_SETTLEMENT')
+  if (!isKnown || listPayments(dispute).length > 1) return Number.NaN
+  const sumOf = (wanted: string): number =>
+    sumMoney(
+      host,
+      movements.filter(({ type }) => type === wanted).map(({ amount }) => amount),
+    )
+  const debited = sumOf('DEBIT')
+  const others = (dispute.refund_details?.transactions ?? [])
+    .filter(({ id }) => refunds.every((one) => one.id !== id))
+    .flatMap(({ gross_amount: amount }) => amount ?? [])
+  const refunded = refunds.filter((one) => !precedes(one, dispute)).map(({ amount }) => amount)
+  // A refund that the dispute names may be among its movements, as far as the others leave room for it.
+  const counted = Math.min(sumMoney(host, refunded), Math.max(0, debited - sumMoney(host, others)))
+  return debited - counted - sumOf('CREDIT')
+}
+
+function isAgreed(dispute: Dispute): boolean {
+  const { status, dispute_outcome: outcome } = dispute
+  const isDecided = hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
+  return status === 'RESOLVED' && !isDecided && agreedPattern.test(outcome?.outcome_reason ?? '')
+}
+
+/** Returns the status of a resolved dispute. It is `unclear` unless its outcome and its money agree. */
+function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): GatewayDispute['status'] {
+  const { outcome_code: code = '', amount_refunded: refunded } = dispute.dispute_outcome ?? {}
+  if (taken > 0) return buyerOutcomes.has(code) && !isAgreed(dispute) ? 'lost' : 'unclear'
+  if (sellerOutcomes.has(code)) return 'won'
+  if (!buyerOutcomes.has(code)) return 'unclear'
+  if (hasRefund) return 'refunded'
+  // The merchant has sent a replacement, or PayPal has paid the buyer itself.
+  const isFree = isAgreed(dispute)
+    ? Number(refunded?.value ?? 0) === 0
+    : hasAdjudication(dispute, 'PAYOUT_TO_BUYER') && !hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
+  return isFree ? 'won' : 'unclear'
+}
+
+/** Returns the state of a dispute, and those of the order's refunds that it names. */
+function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, remote: Dispute) {
+  const named = listNamed(remote)
+  const isReversed = ({ id }: Refund): boolean => shown.reversals.some((one) => one.id === id)
+  const refunds = (shown.unit.payments?.refunds ?? []).filter((one) => {
+    const isRefund = isAgreed(remote) || (precedes(one, remote) && !isReversed(one))
+    return named.includes(one.id) && !isHold(one, payment) && (isRefund || isKnownRefund(one, payment))
+  })
+  const taken = sumTaken(host, remote, refunds)
+  const hasRefund = refunds.some((one) => isAgreed(remote) || !precedes(one, remote))
+  const isOpen = remote.status !== 'RESOLVED'
+  const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
+  const status = taken >= 0 ? outcome : 'unclear'
+  // The money moves minutes before the outcome says whether the merchant has agreed to it.
+  const isDecided = isOpen ? hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
+  const isBooked = isDecided && status !== 'unclear'
+  const wasDebited = listMovements(remote).length > 0
+  const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
+  const reversals = isBooked && wasDebited ? own.filter((id) => refunds.every((one) => one.id !== id)) : []
+  const codes = [remote.reason, status === 'unclear' ? remote.dispute_outcome?.outcome_code : undefined]
+  const isAllowed = Number(remote.refund_details?.allowed_refund_amount?.value) !== 0
+  const dispute: GatewayDispute = {
+    id: remote.dispute_id,
+    payment: payment.id,
+    amount: sumMoney(host, [remote.dispute_amount]) || readAmount(host, shown.unit.amount),
+    status,
+    reason: toWords(codes.filter(Boolean).join(', ')),
+    chargedBack: isBooked ? taken : 0,
+    reversals: reversals.slice(0, reversalsMax),
+    updatedMs: Date.parse(remote.update_time ?? remote.create_time),
+    ...(status === 'open' && {
+      turn: turns[remote.status] ?? 'provider',
+      // PayPal refuses a refund once the buyer has gone to their bank.
+      isRefundable: isAllowed && remote.dispute_channel !== 'EXTERNAL' && taken === 0,
+    }),
+  }
+  /** Whether the order may list money of this dispute that it does not name. */
+  const mayOwnMore = isOpen || status === 'unclear' || (wasDebited && reversals.length + refunds.length === 0)
+  return { remote, dispute, refunds, mayOwnMore }
+}
+
+function listHolds({ fund_movements: movements = [] }: Dispute): (Money | undefined)[] {
+  return movements.filter(({ reason }) => reason === 'HOLD_PLACED').map(({ amount }) => amount)
+}
+
+/**
+ * Compares the order's holds with those of the disputes. `held` is money on hold without an open dispute, and
+ * `unlisted` has the holds of the disputes if the order shows fewer.
+ */
+function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) {
+  const disputes = all.filter((one) => one !== null)
+  // A dispute may show its hold later than the order does.
+  const hasMore =
+    holds.length > disputes.reduce((total, one) => total + Math.max(1, listHolds(one).length), 0)
+  const pending = holds.findLast(({ status }) => hasMore && status !== 'FAILED' && status !== 'CANCELLED')
+  const isOpen = disputes.some(({ status }) => status !== 'RESOLVED')
+  const held = isOpen ? undefined : (pending ?? unit.payments?.captures?.find(isHeld))?.amount
+  const placed = disputes.flatMap(listHolds)
+  return {
+    held,
+    lacksDispute: hasMore || held !== undefined || disputes.length < all.length,
+    unlisted: holds.length < placed.length ? placed : [],
+  }
+}
+
+/**
+ * Returns a payment's refunds and disputes, in which each amount counts once. Money that may belong to a
+ * dispute which has not named it is neither: it is reported as `unclear` until PayPal says more.
+ */
+export function readStatement(host: GatewayHost, payment: GatewayPayment, shown: Shown) {
+  const { refunds: listed = [] } = shown.unit.payments ?? {}
+  const cases = shown.disputes.flatMap((one) => (one === null ? [] : readDispute(host, payment, shown, one)))
+  const disputes = cases.map(({ dispute }) => dispute)
+  const add = (id: string, status: 'lost' | 'unclear', money: Money, reason: string): void =>
+    void disputes.push({ id, payment: payment.id, amount: readAmount(host, money), status, reason })
+
+  const holds = listed.filter((one) => isHold(one, payment))
+  const { held, lacksDispute, unlisted } = compareHolds(holds, shown)
+  if (held !== undefined) add(`unclear-${payment.id}`, 'unclear', held, 'money on hold')
+
+  const refunds = new Set([
+    ...listed.filter((one) => isKnownRefund(one, payment)),
+    ...cases.flatMap((one) => one.refunds),
+  ])
+  const explained = new Set([
+    ...[...refunds, ...holds].map(({ id }) => id),
+    ...disputes.flatMap(({ reversals = [] }) => reversals),
+    ...payment.reversals,
+    ...payment.disputes,
+  ])
+  for (const item of [...shown.reversals, ...listed]) {
+    if (explained.has(item.id)) continue
+    explained.add(item.id)
+    const isReversal = shown.reversals.includes(item)
+    const mayBeDisputed = cases.some(({ remote, dispute, mayOwnMore }) =>
+      isReversal ? mayOwnMore || dispute.status !== 'won' : mayOwnMore && !precedes(item, remote),
+    )
+    const mayBeHold = unlisted.some((amount) => amount?.value === item.amount.value)
+    if (lacksDispute || mayBeDisputed || mayBeHold)
+      add(`unclear-${item.id}`, 'unclear', item.amount, `money returned, ${item.id}`)
+    else if (isReversal) add(item.id, 'lost', item.amount, 'reversed')
+    else refunds.add(item)
+  }
+  return { disputes, refunds: listed.filter((one) => refunds.has(one)) }
+}

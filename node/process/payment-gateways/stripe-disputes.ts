@@ -1,0 +1,56 @@
+/** Reads what a dispute at Stripe has taken from its balance transactions. */
+
+import type { Stripe } from 'stripe'
+import type { GatewayDispute, GatewayHost, Turn } from '../../shop/payments/gateway.ts'
+import { fromStripeAmount } from './stripe-amounts.ts'
+
+/** The statuses of an open dispute. Those with `warning` are an inquiry's, and an appeal follows a loss. */
+const turns: Readonly<Record<string, Turn>> = {
+  warning_needs_response: 'merchant',
+  warning_under_review: 'provider',
+  needs_response: 'merchant',
+  under_review: 'provider',
+  appeal_needs_response: 'merchant',
+  appeal_under_review: 'provider',
+}
+
+/**
+ * Returns what Stripe has withdrawn and not reinstated, in its units of the dispute's currency, or NaN. The
+ * transactions are in the currency of the balance, each at the rate of its day.
+ */
+function sumTaken({ amount: disputed, currency, balance_transactions: all }: Stripe.Dispute): number {
+  const transactions = all.filter((one) => one.amount !== 0 && one.reporting_category !== 'fee')
+  const withdrawn = -(transactions.find(({ amount }) => amount < 0)?.amount ?? Number.NaN)
+  const amounts = transactions.map(({ amount, currency: own, exchange_rate: given }) => {
+    if (own === currency) return amount
+    const rate = given ?? withdrawn / disputed
+    // Stripe has rounded, so converting back could miss the whole amount by some units.
+    const isWhole = Math.abs(Math.abs(amount) - disputed * rate) < 1
+    return isWhole ? Math.sign(amount) * disputed : Math.round(amount / rate)
+  })
+  return amounts.reduce((total, amount) => total - amount, 0)
+}
+
+/** Returns the state of a dispute. It is `unclear` if its status is new, or its money contradicts it. */
+export function toDispute(
+  remote: Stripe.Dispute,
+  payment: string,
+  currency: GatewayHost['currency'],
+): GatewayDispute {
+  const { id, status, is_charge_refundable: isRefundable } = remote
+  const reason = remote.reason.replaceAll('_', ' ')
+  const dispute = { id, payment, amount: fromStripeAmount(remote.amount, currency), reason }
+  const unclear = { ...dispute, status: 'unclear', reason: `${reason}, ${status}` } as const
+  const taken = fromStripeAmount(sumTaken(remote), currency)
+  if (!(taken >= 0) || remote.currency !== currency.code.toLowerCase()) return unclear
+  const turn = turns[status]
+  if (turn !== undefined) {
+    // Stripe withdraws the money when a dispute opens. Until the first decision, that is a hold.
+    const chargedBack = status.startsWith('appeal_') ? taken : 0
+    return { ...dispute, status: 'open', chargedBack, turn, isRefundable }
+  }
+  // A card network may prevent a dispute by refusing it, or by returning the money.
+  const mayTake = status === 'prevented' || (status === 'lost' && remote.balance_transactions.length > 0)
+  if (taken > 0) return mayTake ? { ...dispute, status: 'lost', chargedBack: taken } : unclear
+  return mayTake || status === 'won' || status === 'warning_closed' ? { ...dispute, status: 'won' } : unclear
+}

@@ -1,0 +1,88 @@
+/** Lists the payments, refunds and disputes that staff should know about. */
+
+import { omitUndefined } from '../../util/id-schemas.ts'
+import type { OrderId } from '../../util/ids.ts'
+import { hasHold } from '../orders/ledger/holds.ts'
+import { getCashLedger, getLedger } from '../orders/ledger/ledger.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import { sum } from '../quotes/rounding.ts'
+import {
+  isPending,
+  isRefundBarred,
+  listedMax,
+  type Backlog,
+  type PaymentRecord,
+  type Session,
+} from './payment.ts'
+import type { PaymentRows } from './payments-table.ts'
+
+type Matter = Pick<Session, 'payment' | 'amount' | 'turn' | 'reason'>
+/** Finds what a list says about an order, if the order belongs there. */
+type Finder = (record: PaymentRecord, order: OrderRecord) => Matter | undefined
+
+const findPendingRefund: Finder = ({ refunds }, order) => {
+  const amount = getLedger(order).refunding
+  return amount > 0 ? { ...refunds.findLast(isPending)!, amount } : undefined
+}
+
+const findFailedRefund: Finder = (record, order) => {
+  const { balance, refunding } = getLedger(order)
+  const amount = -balance - refunding
+  const { payment } = record.refunds.findLast(({ status }) => status === 'failed')!
+  return amount > 0 && !isRefundBarred(record, order) ? { payment, amount } : undefined
+}
+
+const findOpenDispute: Finder = ({ disputes }) => {
+  const open = disputes.filter(({ status }) => status === 'open')
+  const first = open.find(({ turn = 'merchant' }) => turn === 'merchant') ?? open[0]
+  return first && { ...first, amount: sum(open.map(({ amount }) => amount)) }
+}
+
+const findUnclear: Finder = ({ disputes }, order) =>
+  hasHold(order, 'disputed') ? disputes.find(({ status }) => status === 'unclear') : undefined
+
+const findWaiting: Finder = ({ sessions }) =>
+  sessions.find(({ status, turn }) => status === 'processing' && turn === 'merchant')
+
+const findTestPayment: Finder = ({ sessions }, order) => {
+  const paid = sessions.filter(({ status, isLive }) => status === 'paid' && !isLive)
+  const amount = sum(paid.map((session) => session.amount)) - getCashLedger(order).refunded
+  return amount > 0 ? { ...paid[0]!, amount } : undefined
+}
+
+/** Returns the backlog. Each of its lists has at most `listedMax` orders. */
+export function readBacklog({ payments, orders, unmatched }: PaymentRows): Backlog {
+  const list = (ids: readonly OrderId[], find: Finder): Backlog['openDisputes'] =>
+    ids.flatMap((id) => {
+      const record = payments.get(id)
+      const order = orders.get(id)!
+      const matter = find(record, order)
+      const session = record.sessions.findLast(({ payment }) => payment === matter?.payment)
+      if (matter === undefined || session === undefined) return []
+      const { gateway, provider } = session
+      const { amount, turn, reason } = matter
+      return {
+        gateway,
+        provider,
+        order: id,
+        number: order.number!,
+        amount,
+        ...omitUndefined({ turn, reason }),
+      }
+    })
+  const pendingRefunds = list(payments.listByRefund('pending', listedMax), findPendingRefund)
+  const disputed = payments.listDisputed(listedMax).map(({ order }) => order)
+  return {
+    openOrders: payments.countOpen(),
+    pendingRefunds,
+    refundedSoon: pendingRefunds.filter(
+      ({ order, amount }) => getLedger(orders.get(order)!).balance === -amount,
+    ).length,
+    failedRefunds: list(payments.listByRefund('failed', listedMax), findFailedRefund),
+    openDisputes: list(disputed, findOpenDispute),
+    unclearPayments: list(disputed, findUnclear),
+    waitingPayments: list(payments.listAwaitingMerchant(listedMax), findWaiting),
+    testPayments: list(payments.listInTestMode(listedMax), findTestPayment),
+    unmatchedPayments: unmatched.list(listedMax),
+  }
+}

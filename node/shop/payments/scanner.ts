@@ -1,0 +1,103 @@
+import { dayMs, hourMs, minuteMs } from '../../util/durations.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { OrderId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import type { GatewayClient } from './client.ts'
+import { endCatchUp } from './commands.ts'
+import { findSession, isUnresolved, listedMax } from './payment.ts'
+import type { ListedPayment, PaymentContext } from './payments-table.ts'
+import { getFailure } from './port.ts'
+import type { Reconciler } from './reconciler.ts'
+
+const stepMs = 5_000
+/** The scan pauses after each batch, so its cost does not depend on the number of payments. */
+const batch = { size: 20, pauseMs: hourMs }
+const catchUpRetryMs = 5 * minuteMs
+/** As far back as a shopper can dispute a payment. */
+const paymentAgeMsMax = 180 * dayMs
+const openOrdersMax = 20_000
+const newestPayment: ListedPayment = { id: '', createdMs: Number.MAX_SAFE_INTEGER }
+
+/**
+ * While this node is the primary, asks a provider about what its lists may never name: unresolved disputes,
+ * and the refunds of settled payments. Each step asks about one of each.
+ */
+export class Scanner {
+  readonly #context: PaymentContext
+  readonly #client: GatewayClient
+  readonly #reconciler: Reconciler
+  /** When the disputes of each order were last checked, in cluster time. */
+  readonly #checkedMs = new LruMap<OrderId, number>(2 * listedMax)
+  #scan = { last: newestPayment, count: 0, dueMs: 0, hasFailed: false }
+
+  constructor(context: PaymentContext, reconciler: Reconciler) {
+    this.#context = context
+    this.#client = reconciler.client
+    this.#reconciler = reconciler
+  }
+
+  start(): void {
+    repeatingTask(this.#context, stepMs, () => this.#checkDispute(), 'failed to check a dispute')
+    repeatingTask(this.#context, stepMs, () => this.#scanPayment(), 'failed to check recent payments')
+  }
+
+  #isActive(): boolean {
+    return this.#client.mayPoll() && this.#context.log.mayRunJobs()
+  }
+
+  async #attempt(work: Promise<unknown>): Promise<void> {
+    try {
+      await work
+    } catch (error) {
+      // The client has reported it, and the next round tries again.
+      if (!isSoukError(error)) throw error
+      if (getFailure(error) !== 'missing') this.#scan.hasFailed = true
+    }
+  }
+
+  /** The wait doubles from the last change up to a day, because a dispute can be open for months. */
+  async #checkDispute(): Promise<void> {
+    if (!this.#isActive()) return
+    const { clusterTime, shop } = this.#context
+    const nowMs = clusterTime.nowMs()
+    for (const { order, changedMs } of shop.payments.listDisputed(listedMax)) {
+      const checkedMs = Math.max(this.#checkedMs.peek(order) ?? 0, changedMs)
+      if (nowMs - checkedMs < Math.min(Math.max(checkedMs - changedMs, stepMs), dayMs)) continue
+      this.#checkedMs.set(order, nowMs)
+      const record = shop.payments.get(order)
+      const payments = record.disputes
+        .filter((one) => isUnresolved(one) && findSession(record, one.payment)?.gateway === this.#client.id)
+        .map(({ payment }) => payment)
+      for (const payment of new Set(payments))
+        await this.#attempt(this.#reconciler.handle({ kind: 'payment', payment }))
+      if (payments.length > 0) return
+    }
+  }
+
+  /** Asks about the next recent payment, newest first. */
+  async #scanPayment(): Promise<void> {
+    if (!this.#isActive()) return
+    const { clusterTime, log, shop } = this.#context
+    const { id, gateway } = this.#client
+    const nowMs = clusterTime.nowMs()
+    const scan = this.#scan
+    if (gateway.traits.listsAllChanges || nowMs < scan.dueMs) return
+    // Without events, a restored shop has caught up once it has asked about all that it knows of.
+    const isCatchingUp = !gateway.traits.listsNotices && shop.payments.catchUpIndex(id) !== null
+    const payment = shop.payments.findPaymentBefore(id, scan.last)
+    if (payment !== null && nowMs - payment.createdMs < paymentAgeMsMax) {
+      scan.last = payment
+      scan.count += 1
+      if (scan.count % batch.size === 0 && !isCatchingUp) scan.dueMs = nowMs + batch.pauseMs
+      return await this.#attempt(this.#reconciler.scan(payment.id))
+    }
+    if (isCatchingUp) {
+      for (const { order } of shop.payments.listOpen(id, '', openOrdersMax))
+        if (!scan.hasFailed) await this.#attempt(this.#reconciler.reconcile(order))
+      if (!scan.hasFailed) await this.#attempt(log.submit(endCatchUp, { gateway: id }))
+    }
+    const pauseMs = isCatchingUp && scan.hasFailed ? catchUpRetryMs : batch.pauseMs
+    this.#scan = { last: newestPayment, count: 0, dueMs: nowMs + pauseMs, hasFailed: false }
+  }
+}

@@ -1,0 +1,108 @@
+// @module-tag gate
+
+/** The books don't depend on when, and by which way, the shop learns what has happened at a provider (P21). */
+
+import { describe, expect, test } from 'vitest'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { GatewayClient } from '../../../../node/shop/payments/client.ts'
+import { Reconciler } from '../../../../node/shop/payments/reconciler.ts'
+import { cases } from '../../../harness/settings.ts'
+import { GatewayShop, gatewayIds, type GatewayId, type Provider } from './gateway-shop.ts'
+
+const steps = {
+  open: (provider, url) => provider.openDispute(url),
+  win: (provider, url) => provider.winDispute(url),
+  lose: (provider, url) => provider.chargeBack(url),
+  'lose the rest': (provider, url) => provider.chargeBack(url, 1_400),
+  refund: (provider, url) => provider.refundInDashboard(url, 600),
+  agree: (provider, url) => provider.agree(url, 600),
+} satisfies Record<string, (provider: Provider, url: string) => unknown>
+
+/** What happens to a payment of 2,000, with what is then refunded and what is charged back. */
+const stories: { story: (keyof typeof steps)[]; refund: number; chargeback: number }[] = [
+  { story: ['open', 'win'], refund: 0, chargeback: 0 },
+  { story: ['open', 'lose'], refund: 0, chargeback: 2_000 },
+  { story: ['lose', 'win'], refund: 0, chargeback: 0 },
+  { story: ['agree'], refund: 600, chargeback: 0 },
+  { story: ['win', 'refund'], refund: 600, chargeback: 0 },
+  { story: ['win', 'open', 'lose'], refund: 0, chargeback: 2_000 },
+  { story: ['refund', 'open', 'lose the rest'], refund: 600, chargeback: 1_400 },
+]
+
+/** `read` asks about the payment, and `early read` does so while PayPal's list lacks the dispute. */
+const ways = ['nothing', 'webhooks', 'late webhooks', 'lists', 'read', 'early read'] as const
+type Way = (typeof ways)[number]
+
+/** Returns each choice of a way for each step. */
+function listSequences(length: number): Way[][] {
+  return length === 0
+    ? [[]]
+    : listSequences(length - 1).flatMap((first) => ways.map((way) => [...first, way]))
+}
+
+/** Pays a new order, and returns its page and the ways to tell the shop about it. */
+async function payAnother(shop: GatewayShop, gateway: GatewayId) {
+  const { cluster, paypal } = shop
+  const { parts, api } = cluster.primary!
+  const provider = shop.providers[gateway]
+  const client = new GatewayClient(parts, provider.port, () => api.catalog.currency())
+  const reconciler = new Reconciler(parts, client)
+  shop.id = await shop.place()
+  const url = await shop.open(gateway)
+  provider.pay(url)
+  await shop.open(gateway)
+  await cluster.run(reconciler.reconcile(shop.id))
+  const payment = shop.order.history.at(-1)!.reference!
+  for (const old of [shop.account.events, paypal.account.events, shop.mollie.account.webhooks]) old.length = 0
+  paypal.account.disputes.length = 0
+
+  const learn = async (way: Way): Promise<void> => {
+    paypal.account.disputeListDelayMs = way === 'lists' || way === 'read' ? 0 : Infinity
+    if (way.endsWith('read')) await reconciler.handle({ kind: 'payment', payment })
+    const webhooks = way.endsWith('webhooks') ? provider.listWebhooks() : []
+    for (const webhook of way === 'webhooks' ? webhooks : webhooks.toReversed())
+      await client.receive(webhook, (notice) => reconciler.handle(notice))
+    if (way !== 'lists') return
+    for (const list of ['listChanges', 'listNotices'] as const) {
+      const { notices } = await client.gateway[list](0, null)
+      const own = notices.filter((notice) => notice.kind !== 'session' && notice.payment === payment)
+      await Promise.all(own.map((notice) => reconciler.handle(notice)))
+    }
+  }
+  return { url, learn: (way: Way) => cluster.run(learn(way)) }
+}
+
+describe.for(gatewayIds)('%s', (gateway) => {
+  test.for(stories)('$story', async ({ story, refund, chargeback }) => {
+    const shop = await new GatewayShop().start()
+    // The test decides what the shop learns, so the primary must not poll.
+    for (const { parts } of shop.cluster.up) parts.log.mayRunUrgentJobs = () => false
+    const all = listSequences(story.length)
+    const stride = cases(all.length, 1) < all.length && story.length > 1 ? 6 ** (story.length - 1) + 1 : 1
+    for (const sequence of all.filter((_, index) => index % stride === 0)) {
+      const { url, learn } = await payAnother(shop, gateway)
+      const expectBooks = () => {
+        const { refunded, refunding, credited, balance } = getLedger(shop.order)
+        expect({ sequence, refunded, refunding, credited, balance, holds: shop.order.holds }).toEqual({
+          sequence,
+          refunded: refund + chargeback,
+          refunding: 0,
+          credited: refund,
+          balance: chargeback,
+          holds: chargeback > 0 ? ['disputed'] : undefined,
+        })
+      }
+      for (const [index, step] of story.entries()) {
+        steps[step](shop.providers[gateway], url)
+        await learn(sequence[index]!)
+      }
+      if (['nothing', 'early read'].includes(sequence.at(-1)!)) await learn('lists')
+      expectBooks()
+      await learn('late webhooks')
+      expectBooks()
+      // Every other entry would have sent the customer an e-mail.
+      const mailed = shop.order.history.slice(3).filter(({ isChargeback }) => !isChargeback)
+      expect(mailed).toMatchObject(refund > 0 ? [{ status: 'refunded', amount: refund }] : [])
+    }
+  })
+})

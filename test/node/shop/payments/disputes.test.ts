@@ -1,0 +1,224 @@
+/** What only one provider does in a dispute, and what Souk does with money that it can't explain. */
+
+import { expect, test } from 'vitest'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { recordDisputes } from '../../../../node/shop/payments/commands.ts'
+import { minuteMs } from '../../../../node/util/durations.ts'
+import { problem, signEvent } from '../../../fixtures/paypal/account.ts'
+import type { Dispute } from '../../../fixtures/paypal/disputes.ts'
+import { errorResponse } from '../../../fixtures/stripe/account.ts'
+import { expectKinds } from '../../../fixtures/troubles.ts'
+import { GatewayShop } from './gateway-shop.ts'
+import { StripeShop } from './stripe-shop.ts'
+
+async function startAtPayPal() {
+  const shop = await new GatewayShop().start()
+  return { shop, account: shop.paypal.account, url: await shop.payAt('paypal') }
+}
+
+async function startAtStripe() {
+  const shop = await new StripeShop().start()
+  const { account } = shop
+  const payment = await shop.pay()
+  const dispute = async (status: string, kept?: number): Promise<void> => {
+    account.dispute(payment, status, kept)
+    await shop.deliver(account.events.at(-1)!)
+  }
+  return { shop, account, payment, dispute }
+}
+
+const readRecord = ({ cluster, id }: StripeShop) => cluster.primary!.stores.shop.payments.get(id)
+const listStatuses = (shop: StripeShop) => readRecord(shop).disputes.map(({ status }) => status)
+
+/** With `forget`, PayPal no longer lists the events, and with `purge` no longer the dispute. */
+type Step = 'open' | 'lose' | 'win' | 'payout' | 'accept' | 'reverse' | 'refund' | 'forget' | 'purge'
+
+test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: number }>([
+  { steps: ['reverse', 'forget'], refunded: 2_000, credited: 0 },
+  { steps: ['reverse'], listsReversals: false, refunded: 2_000, credited: 0 },
+  { steps: ['open', 'reverse', 'lose'], refunded: 2_000, credited: 0 },
+  { steps: ['lose', 'purge'], refunded: 2_000, credited: 0 },
+  { steps: ['lose', 'open'], refunded: 2_000, credited: 0 },
+  { steps: ['win', 'reverse'], refunded: 2_000, credited: 0 },
+  { steps: ['open', 'payout'], refunded: 0, credited: 0 },
+  { steps: ['open', 'refund', 'win'], refunded: 2_000, credited: 2_000 },
+  { steps: ['accept', 'open', 'win'], refunded: 2_000, credited: 2_000 },
+  { steps: ['accept', 'lose'], refunded: 4_000, credited: 2_000 },
+])('money that PayPal returns counts once: $steps', async ({ steps, listsReversals = true, ...ledger }) => {
+  const { shop, account, url } = await startAtPayPal()
+  account.listsReversals = listsReversals
+  const actions: Record<Step, () => void> = {
+    open: () => account.dispute(url),
+    lose: () => account.dispute(url, 'BUYER'),
+    win: () => account.dispute(url, 'SELLER'),
+    payout: () => account.dispute(url, 'PAYOUT'),
+    accept: () => account.dispute(url, 'ACCEPTED'),
+    reverse: () => account.reverse(url),
+    refund: () => account.refundInDashboard(url, 2_000),
+    forget: () => void (account.listsEvents = false),
+    purge: () => void account.disputes.pop(),
+  }
+  for (const step of steps) {
+    actions[step]()
+    await shop.deliverAll('paypal')
+  }
+  expect(getLedger(shop.order)).toMatchObject(ledger)
+})
+
+test('a payment that is first seen during a hold is paid, and held until its dispute is won', async () => {
+  const shop = await new GatewayShop().start()
+  const { account } = shop.paypal
+  Object.assign(account, { listsEvents: false, disputeListDelayMs: Infinity })
+  const url = await shop.open('paypal')
+  account.approve(url, 'PENDING')
+  await shop.deliverAll('paypal')
+  account.settleCapture(url, 'COMPLETED')
+  account.dispute(url)
+  await shop.settle()
+  expect(shop.order).toMatchObject({ status: 'paid', holds: ['disputed'] })
+  expect((await shop.status()).backlog?.unclearPayments).toMatchObject([{ amount: 1_881 }])
+  await expect(shop.refund('a')).rejects.toThrow('send no money')
+  account.disputeListDelayMs = 0
+  account.dispute(url, 'SELLER')
+  await shop.waitFor(() => shop.order.holds === undefined)
+  expect(readRecord(shop)).toMatchObject({ refunds: [], disputes: [{ status: 'won' }] })
+  expect(shop.steps).toEqual(['paid 2000'])
+})
+
+test('a dispute that is listed long after a newer one is found without any event', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  const first = shop.id
+  account.listsEvents = false
+  shop.id = await shop.place()
+  const second = await shop.payAt('paypal')
+  for (const one of [url, second]) account.dispute(one)
+  const late = account.disputes.shift()!
+  late.update_time = new Date(account.nowMs() - 600 * minuteMs).toISOString()
+  await shop.waitFor(() => shop.order.holds !== undefined)
+  account.disputes.unshift(late)
+  shop.id = first
+  await shop.waitFor(() => shop.order.holds !== undefined)
+  expect(listStatuses(shop)).toEqual(['open'])
+})
+
+test('money that moves before the outcome is not booked until the outcome says what it is', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  const resolve = account.decideDispute(url, 'OFFER', 600)
+  await shop.deliverAll('paypal')
+  expect(shop.steps).toEqual(['paid 2000'])
+  resolve()
+  await shop.deliverAll('paypal')
+  expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: 600, balance: 0 })
+  expect(listStatuses(shop)).toEqual(['refunded'])
+})
+
+test.for<[string, (dispute: Dispute) => unknown]>([
+  ['no movements', (dispute) => (dispute.fund_movements = [])],
+  ['an unknown movement', (dispute) => (dispute.fund_movements.at(-1)!.reason = 'ADJUSTMENT')],
+  ['another currency', (dispute) => (dispute.fund_movements.at(-2)!.amount.currency_code = 'EUR')],
+  ['an unknown outcome', (dispute) => (dispute.dispute_outcome!.outcome_code = 'SPLIT')],
+  ['two payments', (dispute) => dispute.disputed_transactions.push({ seller_transaction_id: 'C' })],
+])('a lost dispute with %s books nothing, and holds the order until staff end that', async ([, change]) => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url, 'BUYER')
+  change(account.disputes[0]!)
+  await shop.deliverAll('paypal')
+  expect(shop.steps).toEqual(['paid 2000'])
+  expect((await shop.status()).backlog?.unclearPayments).toHaveLength(1)
+  await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
+  await shop.deliverAll('paypal')
+  expect((await shop.status()).backlog?.unclearPayments).toEqual([])
+})
+
+test('a dispute that names a reversal which was recorded takes no more money, and can return it', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  account.reverse(url)
+  await shop.deliverAll('paypal')
+  account.dispute(url, 'BUYER')
+  const { others } = account.getOrder(url)
+  others.pop()
+  account.disputes[0]!.refund_details.transactions![0]!.id = others[0]!.id
+  await shop.deliverAll('paypal')
+  expect(shop.steps).toEqual(['paid 2000', 'refunded 2000'])
+  account.dispute(url, 'SELLER')
+  await shop.deliverAll('paypal')
+  expect(await shop.listToShip()).toEqual([shop.id])
+})
+
+test('a reopened dispute holds its order again, and an older read does not close it', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url, 'SELLER')
+  await shop.deliverAll('paypal')
+  const won = account.events.at(-1)!
+  account.dispute(url)
+  await shop.deliverAll('paypal')
+  account.intercept = (request) =>
+    request.url.href.includes('PP-D') ? { status: 200, body: won.resource } : undefined
+  await shop.cluster.run(shop.node.api.gateways.receiveWebhook('paypal', signEvent(won)))
+  expect(shop.order.holds).toEqual(['disputed'])
+  expect((await shop.status()).backlog?.openDisputes).toMatchObject([{ turn: 'merchant' }])
+})
+
+test('PayPal refunds during a claim, and not once the buyer has gone to their bank', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url)
+  account.disputes[0]!.dispute_channel = 'EXTERNAL'
+  await shop.deliverAll('paypal')
+  await expect(shop.refund('a')).rejects.toThrow('send no money')
+  account.disputes[0]!.dispute_channel = 'INTERNAL'
+  await shop.deliverAll('paypal')
+  await shop.refund('a')
+  await shop.settle()
+  expect(shop.order.status).toBe('refunded')
+})
+
+test.for(['stripe', 'paypal'] as const)(
+  'a key that may not read disputes at %s is a trouble, and their orders are held',
+  async (gateway) => {
+    const shop = await new GatewayShop().start()
+    const url = await shop.payAt(gateway)
+    let isAllowed = false
+    const isRefused = (at: string, path: string) => at === gateway && !isAllowed && path.includes('disputes')
+    shop.account.intercept = ({ path }) => (isRefused('stripe', path) ? errorResponse(403, 'no') : undefined)
+    shop.paypal.account.intercept = (one) => (isRefused('paypal', one.url.href) ? problem(403) : undefined)
+    shop.providers[gateway].chargeBack(url)
+    await shop.deliverAll(gateway)
+    expect(shop.order.holds).toEqual(['disputed'])
+    await expectKinds(shop.cluster, ['payments-failing'])
+    expect(shop.node.api.cluster.health().troubles[0]?.sentence).toContain('lacks a permission')
+    expect(shop.steps).toEqual(['paid 2000'])
+    isAllowed = true
+    await shop.waitFor(() => getLedger(shop.order).balance === 2_000)
+    await expectKinds(shop.cluster, [])
+  },
+)
+
+test('Stripe’s money counts as it moves, also in a balance whose rate changes', async () => {
+  const { shop, account, dispute } = await startAtStripe()
+  account.settlement = { currency: 'eur', rate: 0.3137 }
+  await dispute('lost')
+  account.settlement.rate = 0.95
+  await dispute('lost', 1_400)
+  await dispute('appeal_under_review', 1_400)
+  expect(getLedger(shop.order).balance).toBe(1_400)
+  await dispute('won')
+  expect(shop.steps).toEqual(['paid 2000', 'refunded 2000', 'refund-failed 600', 'refund-failed 1400'])
+})
+
+test('an unknown status at Stripe books nothing, nor does a prevented dispute that took nothing', async () => {
+  const { shop, dispute } = await startAtStripe()
+  await dispute('arbitrated')
+  expect(listStatuses(shop)).toEqual(['unclear'])
+  await dispute('prevented', 0)
+  expect(shop.steps).toEqual(['paid 2000'])
+  expect(shop.order.holds).toBeUndefined()
+})
+
+test('the log ignores a report that another has overtaken', async () => {
+  const { shop, payment, dispute } = await startAtStripe()
+  await dispute('lost')
+  const { disputes, revision } = readRecord(shop)
+  await dispute('won')
+  const late = { order: shop.id, payment, disputes, revision }
+  expect(await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, late))).toBe(false)
+})

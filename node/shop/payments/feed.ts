@@ -33,10 +33,12 @@ type List = keyof typeof overlapsMs
 /** A pass through a list. `queue` is the rest of the current page. After a failure, the pass is repeated. */
 type Pass = { cursor: string | null; newestMs: number; queue: Notice[]; hasFailed: boolean }
 
-/** Where the primary is in the list of one account. `sinceMs` is the provider's time, the others monotonic. */
+/** Where the primary is in the list of one account. */
 type Position = {
   readonly secrets: GuardedGateway['secrets']
+  /** By the provider's clock. */
   sinceMs: number
+  /** In cluster time. The times below are monotonic. */
   changedMs: number
   dueMs: number
   failingSinceMs: number | null
@@ -66,7 +68,7 @@ class Feed {
     return (this.#position = {
       secrets,
       sinceMs: 0,
-      changedMs: this.#context.clock.monotonicMs(),
+      changedMs: this.#context.clusterTime.nowMs(),
       dueMs: 0,
       failingSinceMs: null,
       pass: null,
@@ -77,7 +79,7 @@ class Feed {
   /** Takes one step of a pass, if one is due. */
   async advance(): Promise<void> {
     if (!this.#client.mayPoll()) return
-    const { clock } = this.#context
+    const { clock, clusterTime } = this.#context
     const position = this.#getPosition()
     if (clock.monotonicMs() < position.dueMs) return
     try {
@@ -86,16 +88,18 @@ class Feed {
       await this.#handleSome(pass, position)
       if (pass.queue.length > 0 || pass.cursor !== null) return
       if (!pass.hasFailed) await this.#endCatchUp()
-      const nowMs = clock.monotonicMs()
+      const nowMs = clusterTime.nowMs()
       const sinceMs = pass.newestMs - overlapsMs[this.#list]
       if (!pass.hasFailed && sinceMs > position.sinceMs) {
         position.sinceMs = sinceMs
         position.changedMs = nowMs
       }
       position.pass = null
-      position.dueMs = nowMs + computeWaitMs(nowMs - position.changedMs, intervalMinMs)
+      position.dueMs = clock.monotonicMs() + computeWaitMs(nowMs - position.changedMs, intervalMinMs)
     } catch (error) {
       if (!isSoukError(error)) throw error
+      // The provider may no longer know the cursor.
+      if (getFailure(error) === 'rejected') position.pass = null
       const nowMs = clock.monotonicMs()
       position.failingSinceMs ??= nowMs
       position.dueMs = nowMs + computeWaitMs(nowMs - position.failingSinceMs, retryMinMs)

@@ -139,13 +139,11 @@ export class Reconciler {
       await this.#pullAll(state, session, notice.kind === 'dispute' ? notice.id : undefined)
   }
 
-  /** Asks about a settled payment, for what none of the provider's lists has. */
-  async scan(payment: string): Promise<void> {
+  /** Asks about the refunds of a payment, which takes fewer requests than asking about all of it. */
+  async checkRefunds(payment: string): Promise<void> {
     const state = await this.#read({ gateway: this.client.id, payment })
     const session = state && findSession(state.record, payment)
-    if (!session || this.#isFromTestMode(session)) return
-    if (this.client.gateway.traits.listsChanges) await this.#pullRefunds(state, session)
-    else await this.#pullAll(state, session)
+    if (session && !this.#isFromTestMode(session)) await this.#pullRefunds(state, session)
   }
 
   async #handleSession({ id, shop = this.shopId, order: hint }: Extract<Notice, { kind: 'session' }>) {

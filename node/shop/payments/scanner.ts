@@ -3,6 +3,7 @@ import { isSoukError } from '../../util/errors.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { repeatingTask } from '../../util/timing.ts'
+import { isOpenStatus } from '../orders/ledger/ledger.ts'
 import type { GatewayClient } from './client.ts'
 import { endCatchUp } from './commands.ts'
 import { findSession, isUnresolved, listedMax } from './payment.ts'
@@ -11,8 +12,10 @@ import { getFailure } from './port.ts'
 import type { Reconciler } from './reconciler.ts'
 
 const stepMs = 5_000
-/** The scan pauses after each batch, so its cost does not depend on the number of payments. */
+/** The scan pauses after about this many requests, so its cost does not depend on the number of payments. */
 const batch = { size: 20, pauseMs: hourMs }
+/** The requests that it takes to ask about a payment's refunds, and about its disputes too. */
+const costs = { refunds: 1, all: 4 }
 const catchUpRetryMs = 5 * minuteMs
 /** As far back as a shopper can dispute a payment. */
 const paymentAgeMsMax = 180 * dayMs
@@ -88,9 +91,18 @@ export class Scanner {
     const payment = shop.payments.findPaymentBefore(id, scan.last)
     if (payment !== null && nowMs - payment.createdMs < paymentAgeMsMax) {
       scan.last = payment
-      scan.count += 1
-      if (scan.count % batch.size === 0 && !isCatchingUp) scan.dueMs = nowMs + batch.pauseMs
-      return await this.#attempt(this.#reconciler.scan(payment.id))
+      // An order that has yet to ship must not wait for the provider's list of disputes.
+      const { status } = shop.orders.getHead(shop.payments.findOrder(id, payment.id)!)!
+      const needsAll = isOpenStatus(status) || !gateway.traits.listsChanges
+      scan.count += needsAll ? costs.all : costs.refunds
+      if (scan.count >= batch.size && !isCatchingUp) {
+        scan.count -= batch.size
+        scan.dueMs = nowMs + batch.pauseMs
+      }
+      const notice = { kind: 'payment', payment: payment.id } as const
+      return await this.#attempt(
+        needsAll ? this.#reconciler.handle(notice) : this.#reconciler.checkRefunds(payment.id),
+      )
     }
     if (isCatchingUp) {
       for (const { order } of shop.payments.listOpen(id, '', openOrdersMax))

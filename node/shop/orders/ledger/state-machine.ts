@@ -236,10 +236,19 @@ function computeGoodwill(refund: number, due: number): number {
   return due < 0 ? 0 : Math.max(0, refund - due)
 }
 
+/** Returns what banks have taken back, less what the customer has paid since. */
+function sumUnpaidChargebacks({ history }: OrderRecord): number {
+  return history.reduce((owed, { status, amount = 0, isChargeback, exchange }) => {
+    if (isChargeback && status === 'refunded') return owed + amount
+    return isChargeback || (status === 'paid' && !exchange) ? Math.max(0, owed - amount) : owed
+  }, 0)
+}
+
 /** Plans a refund that a provider has made. It counts in full, even if that is more than the order holds. */
 export function planReportedRefund(amount: number, order: OrderRecord): Plan {
   const { balance, writtenOff } = getExpectedLedger(order)
-  const goodwill = computeGoodwill(amount, -balance - writtenOff)
+  // The credit must not depend on whether the shop has learned of a chargeback first.
+  const goodwill = computeGoodwill(amount, sumUnpaidChargebacks(order) - balance - writtenOff)
   const request = { quantities: [], shipping: null, amount: goodwill }
   const credit = computeCredit(getQuote(order), getRemainder(order), request)
   return credit.total === 0 ? { amount } : { amount, credit }

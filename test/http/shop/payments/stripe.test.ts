@@ -212,7 +212,7 @@ test('during an inquiry, the pages offer the refund that ends it', async () => {
   const { text } = await admin(`/admin/orders/${id}`)
   expect(text).toMatch(/Stripe allows a refund[^]*Refund \$129.99 through Stripe/)
   expect(text).not.toContain('Send no money')
-  await admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'a' } })
+  await admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'a', amount: usd(12_999) } })
   await expect.poll(() => account.refunds).toMatchObject([{ amount: 12_999 }])
 })
 
@@ -236,6 +236,8 @@ test('a shop that has gone live lists its test payments until they are reversed'
   stripe.useKey((account.key = 'sk_live_fake'))
   expect((await admin('/admin')).text).toContain('a test payment of $129.99')
   expect((await admin(`/admin/orders/${id}`)).text).toContain('no money has arrived')
-  await admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'test', manual: true } })
+  await admin(`/api/admin/orders/${id}/refunds`, {
+    json: { reference: 'test', amount: usd(12_999), manual: true },
+  })
   expect((await admin('/admin')).text).not.toContain('a test payment of')
 })

@@ -78,7 +78,8 @@ describe.for(gatewayIds)('%s', (gateway) => {
     // The test decides what the shop learns, so the primary must not poll.
     for (const { parts } of shop.cluster.up) parts.log.mayRunUrgentJobs = () => false
     const all = listSequences(story.length)
-    const stride = cases(all.length, 1) < all.length && story.length > 1 ? 6 ** (story.length - 1) + 1 : 1
+    // Outside the tier `all`, six sequences have each way at the first step, and each at the last.
+    const stride = cases(1, story.length === 1 ? 1 : ways.length ** (story.length - 1) + 1)
     for (const sequence of all.filter((_, index) => index % stride === 0)) {
       const { url, learn } = await payAnother(shop, gateway)
       const expectBooks = () => {

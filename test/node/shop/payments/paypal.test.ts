@@ -137,14 +137,18 @@ test('wrong credentials hide the gateway and are reported without the secret, un
   expect(isOffered()).toBe(true)
 })
 
-test('a refund in the dashboard is found although PayPal lists no event', async () => {
-  const shop = await new GatewayShop().start()
-  shop.paypal.account.refundInDashboard(await shop.payAt('paypal'), 100)
-  shop.paypal.account.events.length = 0
-  shop.skipHours(2)
-  await shop.waitFor(() => getLedger(shop.order).refunded > 0)
-  expect(shop.steps).toEqual(['paid 2000', 'refunded 100'])
-})
+test.for([false, true])(
+  'a refund in the dashboard is found without an event (shipped: %s)',
+  async (isShipped) => {
+    const shop = await new GatewayShop().start()
+    shop.paypal.account.refundInDashboard(await shop.payAt('paypal'), 100)
+    if (isShipped) await shop.change({ to: 'shipped' })
+    shop.paypal.account.events.length = 0
+    shop.skipHours(2)
+    await shop.waitFor(() => getLedger(shop.order).refunded > 0)
+    expect(getLedger(shop.order)).toMatchObject({ refunded: 100, credited: 100 })
+  },
+)
 
 const isRefund = ({ url }: { url: URL }): boolean => url.pathname.endsWith('/refund')
 

@@ -245,7 +245,7 @@ export class GuardedGateway {
       const { data, error } = schema.safeParse(result)
       if (error !== undefined) throw new Error(`the gateway returned an invalid ${describeIssue(error)}`)
       // A field that is undefined would differ from the stored state, which lacks it.
-      return data === undefined ? data : (JSON.parse(JSON.stringify(data)) as T)
+      return JSON.parse(JSON.stringify(data)) as T
     } catch (error) {
       throw this.#toError(error)
     }
@@ -256,7 +256,10 @@ export class GuardedGateway {
   }
 
   async verify(): Promise<void> {
-    await this.#call(z.unknown(), async (gateway) => void (await gateway.verify?.()))
+    await this.#call(
+      z.unknown().transform(() => null),
+      (gateway) => gateway.verify?.(),
+    )
   }
 
   /**

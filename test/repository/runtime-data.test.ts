@@ -79,7 +79,8 @@ test('the replicated modules use Unicode tables only where another version of th
     'only ASCII letters are converted': [
       'node/process/backup/s3-credentials.ts',
       'node/process/network/service-clocks.ts',
-      'node/process/payment-gateways/paypal.ts',
+      'node/process/payment-gateways/paypal-objects.ts',
+      'node/process/payment-gateways/stripe-disputes.ts',
       'node/process/payment-gateways/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',

@@ -26,7 +26,7 @@ export type ReturnUrls = { readonly paidUrl: string; readonly unpaidUrl: string 
 
 const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs }
 
-/** A token's order id (`o`), expiry (`e`), the order's `emailChangeIndex` (`c`), and `sharesAddress` (`a`). */
+/** A token's order id (`o`), expiry (`e`), `emailChangeIndex` (`c`), and `sharesAddress` (`a`). */
 const claimsSchema = z.object({
   o: orderIdSchema,
   e: z.int(),

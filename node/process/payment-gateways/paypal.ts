@@ -138,7 +138,7 @@ function readCapture(capture: Capture): Pick<GatewaySession, 'status' | 'turn' |
   return { status, reason: toWords(reason), turn: pendingTurns[reason] ?? 'provider' }
 }
 
-/** Returns the cursor of a list's next page. It is only the query, so that the token goes to no other host. */
+/** Returns the cursor of a list's next page. It has no host, so the token goes to no other. */
 function findNext(links: readonly Link[], items: readonly object[]): string | null {
   const next = links.find(({ rel }) => rel === 'next')?.href
   return next === undefined || items.length === 0 ? null : new URL(next).search

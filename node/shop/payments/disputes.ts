@@ -1,6 +1,5 @@
 /** Records disputes, with their holds and chargebacks. */
 
-import { isDeepStrictEqual } from 'node:util'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { succeeded } from '../../core/module.ts'
@@ -10,6 +9,7 @@ import type { HistoryEntry, OrderRecord } from '../orders/order.ts'
 import { sum } from '../quotes/rounding.ts'
 import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
 import {
+  disputeSchema,
   findSession,
   getChargedBack,
   isReversal,
@@ -30,6 +30,11 @@ export type DisputesBody = {
   refunds?: RefundReport[] | undefined
   /** The record's revision from before the provider was asked. Without one, the report counts anyway. */
   revision?: number | undefined
+}
+
+/** The result does not depend on the order of the fields. */
+function serialize(disputes: readonly Dispute[]): string {
+  return JSON.stringify(disputes, Object.keys(disputeSchema.shape))
 }
 
 function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
@@ -56,7 +61,7 @@ export function mergeDisputes(record: PaymentRecord, body: DisputesBody): Paymen
     // A reversal that was recorded by itself becomes a part of the dispute that names it.
     return !isExplained && !isReversal({ disputes: all.filter((one) => one !== dispute) }, dispute.id)
   })
-  return isDeepStrictEqual(disputes, record.disputes) ? null : { ...record, disputes }
+  return serialize(disputes) === serialize(record.disputes) ? null : { ...record, disputes }
 }
 
 /** Returns the entry for the difference between what a dispute has taken and what its order has booked. */

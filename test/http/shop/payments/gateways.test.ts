@@ -147,7 +147,7 @@ test('the merchant’s text names the payment page, at the checkout and on its b
   expect((await shopper.open(`/orders/${id}`)).text).toMatch(/gateway=page"\s*>Klarna</)
 })
 
-test('PayPal gets the address, but not by the link of a lookup, and staff who change it are warned', async () => {
+test('PayPal gets the address, but not by a lookup, and staff who change it are warned', async () => {
   const { app, paypal, order, read } = await start()
   const { account } = paypal
   const { id, url } = await order('online:paypal')

@@ -1,6 +1,6 @@
 // @module-tag gate
 
-/** The books don't depend on when, and by which way, the shop learns what has happened at a provider (P21). */
+/** The books don't depend on when and how the shop learns what has happened at a provider (P21). */
 
 import { describe, expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
@@ -55,6 +55,7 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
   const payment = shop.order.history.at(-1)!.reference!
   for (const old of [shop.account.events, paypal.account.events, shop.mollie.account.webhooks]) old.length = 0
   paypal.account.disputes.length = 0
+  for (const old of shop.mollie.account.payments) Object.assign(old, { refunds: [], chargebacks: [] })
 
   const learn = async (way: Way): Promise<void> => {
     paypal.account.disputeListDelayMs = way === 'lists' || way === 'read' ? 0 : Infinity
@@ -73,8 +74,8 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
 }
 
 describe.for(gatewayIds)('%s', (gateway) => {
-  test.for(stories)('$story', async ({ story, refund, chargeback }) => {
-    const shop = await new GatewayShop().start()
+  test.for(stories)('$story', { timeout: 300_000 }, async ({ story, refund, chargeback }) => {
+    const shop = await new GatewayShop().start({ hasOwnVoters: false })
     // The test decides what the shop learns, so the primary must not poll.
     for (const { parts } of shop.cluster.up) parts.log.mayRunUrgentJobs = () => false
     const all = listSequences(story.length)

@@ -114,7 +114,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
     expect(provider.readBooks()).toEqual({ payments: [2_000, 2_000], refunds: [300] })
   })
 
-  test('a session has the recipient, unless the provider refuses it or the visitor may not see it', async () => {
+  test('a session has the recipient, unless that is refused or the visitor may not see it', async () => {
     const { shop, provider } = await start()
     const first = await shop.open(gateway, shop.id, { recipient })
     expect(provider.readPostalCode()).toBe(recipient.postalCode)

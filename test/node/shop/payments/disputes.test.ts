@@ -12,12 +12,12 @@ import { GatewayShop } from './gateway-shop.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 async function startAtPayPal() {
-  const shop = await new GatewayShop().start()
+  const shop = await new GatewayShop().start({ hasOwnVoters: false })
   return { shop, account: shop.paypal.account, url: await shop.payAt('paypal') }
 }
 
 async function startAtStripe() {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: false })
   const { account } = shop
   const payment = await shop.pay()
   const dispute = async (status: string, kept?: number): Promise<void> => {
@@ -66,7 +66,7 @@ test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: nu
 })
 
 test('a payment that is first seen during a hold is paid, and held until its dispute is won', async () => {
-  const shop = await new GatewayShop().start()
+  const shop = await new GatewayShop().start({ hasOwnVoters: false })
   const { account } = shop.paypal
   Object.assign(account, { listsEvents: false, disputeListDelayMs: Infinity })
   const url = await shop.open('paypal')
@@ -118,7 +118,7 @@ test.for<[string, (dispute: Dispute) => unknown]>([
   ['another currency', (dispute) => (dispute.fund_movements.at(-2)!.amount.currency_code = 'EUR')],
   ['an unknown outcome', (dispute) => (dispute.dispute_outcome!.outcome_code = 'SPLIT')],
   ['two payments', (dispute) => dispute.disputed_transactions.push({ seller_transaction_id: 'C' })],
-])('a lost dispute with %s books nothing, and holds the order until staff end that', async ([, change]) => {
+])('a loss with %s books nothing, and is listed while it holds its order', async ([, change]) => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url, 'BUYER')
   change(account.disputes[0]!)
@@ -175,7 +175,7 @@ test('PayPal refunds during a claim, and not once the buyer has gone to their ba
 test.for(['stripe', 'paypal'] as const)(
   'a key that may not read disputes at %s is a trouble, and their orders are held',
   async (gateway) => {
-    const shop = await new GatewayShop().start()
+    const shop = await new GatewayShop().start({ hasOwnVoters: false })
     const url = await shop.payAt(gateway)
     let isAllowed = false
     const isRefused = (at: string, path: string) => at === gateway && !isAllowed && path.includes('disputes')

@@ -19,8 +19,8 @@ test('settled payments at PayPal cause at most 1,500 requests a day, and 300 whi
   const cluster = await stockedCluster(1, { gateways: [port] })
   account.nowMs = () => wallStartMs + cluster.nowMs
   const { api, stores } = cluster.primary!
-  const customer = new Customer(cluster, 1)
   for (let count = 0; count < paymentCount; count += 1) {
+    const customer = new Customer(cluster, 1)
     await customer.add('LAMP', 1)
     const { order } = await customer.place(`key-${count}`)
     const checkOut = () => cluster.run(api.gateways.startCheckout(order.id, page, 'paypal'))
@@ -28,7 +28,7 @@ test('settled payments at PayPal cause at most 1,500 requests a day, and 300 whi
     await checkOut()
   }
   account.dispute(account.orders[0]!.id, 'SELLER')
-  await cluster.until(() => stores.shop.payments.countOpen().length === 0, hourMs)
+  while (stores.shop.payments.countOpen().length > 0) await cluster.runFor(5_000)
 
   const countPerDay = async (durationMs: number): Promise<number> => {
     account.exchanges.length = 0

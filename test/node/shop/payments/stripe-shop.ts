@@ -32,11 +32,12 @@ export class StripeShop extends StripeConnection {
   /** The gateways besides Stripe. */
   others: readonly GatewayPort[] = []
 
-  async start(): Promise<this> {
+  /** Without `hasOwnVoters`, the cluster is one node, which is several times faster. */
+  async start({ hasOwnVoters = true } = {}): Promise<this> {
     await this.gateway.load()
     this.account.nowMs = () => wallStartMs + (this.cluster?.scheduler.nowMs ?? 0)
     this.cluster = await stockedCluster(1, {
-      hasOwnVoters: true,
+      hasOwnVoters,
       stripe: this.gateway,
       gateways: this.others,
     })

@@ -40,6 +40,16 @@ function listSequences(length: number): Way[][] {
     : listSequences(length - 1).flatMap((first) => ways.map((way) => [...first, way]))
 }
 
+/** A simulated cluster gets slower with each order. */
+const ordersPerShop = 18
+
+/** The test decides what the shop learns. */
+async function startWithoutPolling(): Promise<GatewayShop> {
+  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  shop.node.parts.log.mayRunUrgentJobs = () => false
+  return shop
+}
+
 /** Pays a new order, and returns its page and the ways to tell the shop about it. */
 async function payAnother(shop: GatewayShop, gateway: GatewayId) {
   const { cluster, paypal } = shop
@@ -75,13 +85,12 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
 
 describe.for(gatewayIds)('%s', (gateway) => {
   test.for(stories)('$story', { timeout: 300_000 }, async ({ story, refund, chargeback }) => {
-    const shop = await new GatewayShop().start({ hasOwnVoters: false })
-    // The test decides what the shop learns, so the primary must not poll.
-    for (const { parts } of shop.cluster.up) parts.log.mayRunUrgentJobs = () => false
+    let shop!: GatewayShop
     const all = listSequences(story.length)
     // Outside the tier `all`, six sequences have each way at the first step, and each at the last.
     const stride = cases(1, story.length === 1 ? 1 : ways.length ** (story.length - 1) + 1)
-    for (const sequence of all.filter((_, index) => index % stride === 0)) {
+    for (const [count, sequence] of all.filter((_, index) => index % stride === 0).entries()) {
+      if (count % ordersPerShop === 0) shop = await startWithoutPolling()
       const { url, learn } = await payAnother(shop, gateway)
       const expectBooks = () => {
         const { refunded, refunding, credited, balance } = getLedger(shop.order)

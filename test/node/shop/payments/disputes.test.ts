@@ -130,7 +130,7 @@ test.for<[string, (dispute: Dispute) => unknown]>([
   expect((await shop.status()).backlog?.unclearPayments).toEqual([])
 })
 
-test('a dispute that names a reversal which was recorded takes no more money, and can return it', async () => {
+test('a dispute that names a recorded reversal takes no more money, and can return it', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.reverse(url)
   await shop.deliverAll('paypal')
@@ -205,7 +205,7 @@ test('Stripe’s money counts as it moves, also in a balance whose rate changes'
   expect(shop.steps).toEqual(['paid 2000', 'refunded 2000', 'refund-failed 600', 'refund-failed 1400'])
 })
 
-test('an unknown status at Stripe books nothing, nor does a prevented dispute that took nothing', async () => {
+test('an unknown status books nothing, nor does a prevented dispute that took nothing', async () => {
   const { shop, dispute } = await startAtStripe()
   await dispute('arbitrated')
   expect(listStatuses(shop)).toEqual(['unclear'])

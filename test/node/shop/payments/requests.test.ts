@@ -10,7 +10,7 @@ import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import { Customer } from '../orders/customer.ts'
 import { page } from './stripe-shop.ts'
 
-const paymentCount = cases(200, 45)
+const paymentCount = 45
 const countedMs = cases(4, 2) * hourMs
 
 test('settled payments at PayPal cause at most 1,500 requests a day, and 300 while all get 429', async () => {

@@ -27,7 +27,14 @@ const orderFields = [
   'exchangeFor',
   'voidedDocuments',
 ] as const
-const paymentFields = ['payment', 'paymentMethod', 'payBy', 'confirmBy', 'isPaymentProcessing'] as const
+const paymentFields = [
+  'payment',
+  'paymentMethod',
+  'payBy',
+  'confirmBy',
+  'isPaymentProcessing',
+  'isShopperActionNeeded',
+] as const
 const lineFields = [
   'variant',
   'sku',

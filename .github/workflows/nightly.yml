@@ -22,7 +22,9 @@ jobs:
         # Each command takes a new seed, and prints how to replay a failure.
         include:
           - name: All tests
-            command: .ci/install-programs --all && scripts/install-s3-servers && npm run test:all
+            command: >-
+              .ci/install-programs --all && scripts/install-s3-servers && scripts/install-pebble &&
+              npm run test:all
           - name: Simulations
             command: npm run sim -- --from "$(npm run -s seed)" --seeds 2000 --quiet
           - name: Short chaos run

@@ -29,6 +29,18 @@ export type OrderFailure = {
   readonly retryAfterMs: number
 }
 
+/** When the CA wants a certificate to be renewed (RFC 9773, section 4.2). Times are Unix milliseconds. */
+export type RenewalInfo = {
+  /** It is in the past if the certificate is revoked. Null if the CA has no advice. */
+  readonly window: { readonly startMs: number; readonly endMs: number } | null
+  /** The CA's page about the reason, such as an incident report. */
+  readonly explanationUrl?: string | undefined
+  /** The CA's Retry-After, or 0. */
+  readonly retryAfterMs: number
+  /** Set if the request failed for a reason that may soon pass, such as a timeout. */
+  readonly error?: string
+}
+
 /** The time limit of one order. */
 export const orderTimeoutMs = 90_000
 
@@ -39,9 +51,11 @@ export type AcmeClient = {
   createAccountKey(): { readonly key: string; readonly thumbprint: string }
   /**
    * Orders a certificate with a new key by HTTP-01, one at a time. Resolves within `orderTimeoutMs`. Never
-   * rejects.
+   * rejects. `replacedChain` is the certificate to renew, if the CA has given renewal information for it.
    */
-  order(accountKey: string, name: string): Promise<Certificate | OrderFailure>
+  order(accountKey: string, name: string, replacedChain?: string): Promise<Certificate | OrderFailure>
+  /** Asks when to renew a certificate. It needs no account, resolves within seconds, and never rejects. */
+  fetchRenewalInfo(chain: string): Promise<RenewalInfo>
 }
 
 /**

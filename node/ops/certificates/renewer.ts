@@ -1,3 +1,4 @@
+import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { SettingsService } from '../../shop/settings/settings.ts'
 import type { Semaphore } from '../../util/concurrency.ts'
@@ -13,7 +14,13 @@ import {
   type HttpsPorts,
   type OrderFailure,
 } from './port.ts'
-import { getRenewalMs, getRetryDelayMs, validationsPerHour } from './schedule.ts'
+import {
+  getInfoDelayMs,
+  getRenewalMs,
+  getRetryDelayMs,
+  isWantedEarly,
+  validationsPerHour,
+} from './schedule.ts'
 import {
   acmeSetting,
   findEntry,
@@ -22,6 +29,7 @@ import {
   type Attempt,
   type Entry,
   type Reach,
+  type StoredCertificate,
 } from './state.ts'
 
 const pollIntervalMs = 1_000
@@ -58,8 +66,10 @@ export class Renewer {
   readonly #keys: PrivateKeys
   /** The latest self-check, while a certificate is due. */
   #check: SelfCheck | null = null
-  /** Adds the outcome of this node's order to the state. It is retained until the log has committed it. */
+  /** Adds what the CA has told this node to the state. It is retained until the log has committed it. */
   #storeOutcome: ((state: AcmeState) => AcmeState) | null = null
+  /** This node's latest request for renewal information. */
+  #inquiry: { chain: string; atMs: number; delayMs: number; failures: number } | null = null
   #isRequested = false
   #pollsToYield = 0
 
@@ -77,9 +87,10 @@ export class Renewer {
     repeatingTask(this.#options, pollIntervalMs, poll, 'the renewal of the certificate failed unexpectedly')
   }
 
-  /** Skips the backoff once. The CA's limits still apply. */
+  /** Skips the backoff once, and asks for renewal information again. The CA's limits still apply. */
   retry(): void {
     this.#isRequested = true
+    this.#inquiry = null
   }
 
   /**
@@ -110,7 +121,9 @@ export class Renewer {
     const problem = this.#check?.problem ?? null
     const sooner = problem === null ? '' : ', or when more addresses answer'
     const next = delayMs === 0 ? 'Retrying now.' : `Retrying in ${formatDuration(delayMs)}${sooner}.`
-    return `${problem ?? ''} The last attempt failed: ${attempt.error}. ${next}`.trim()
+    const isLate = (entry.certificate?.window?.endMs ?? Infinity) < this.#nowMs()
+    const warning = isLate ? 'The CA wanted it replaced by now, and may have revoked it.' : ''
+    return `${problem ?? ''} The last attempt failed: ${attempt.error}. ${next} ${warning}`.trim()
   }
 
   #nowMs(): number {
@@ -160,7 +173,7 @@ export class Renewer {
     if (!this.#isDue()) {
       this.#check = null
       this.#isRequested = false
-      return
+      return await this.#followRenewalInfo(this.#entry(state))
     }
     const { account } = state
     const accountKey = account && this.#keys.read(account.thumbprint, account.key)
@@ -180,6 +193,35 @@ export class Renewer {
       this.#isRequested = false
       await this.#order(accountKey, attempt)
     })
+  }
+
+  /** Asks the CA when to renew, if it is time to ask. Only a window that has changed is stored. */
+  async #followRenewalInfo({ certificate }: Entry): Promise<void> {
+    const { acme, name, logger, clock, random } = this.#options
+    const atMs = this.#nowMs()
+    if (certificate === null || certificate.notAfterMs <= atMs) return
+    const { chain } = certificate
+    const last = this.#inquiry?.chain === chain ? this.#inquiry : null
+    if (last !== null && Math.abs(atMs - last.atMs) < last.delayMs) return
+    const { window, explanationUrl, retryAfterMs, error } = await acme.fetchRenewalInfo(chain)
+    if (clock.isStopped) return
+    const failures = error === undefined ? 0 : (last?.failures ?? 0) + 1
+    this.#inquiry = { chain, atMs, delayMs: getInfoDelayMs(retryAfterMs, failures), failures }
+    if (failures === 1) logger.warn({ name, reason: error }, 'failed to ask the CA when to renew')
+    if (window === null) return
+    const { startMs, endMs } = window
+    const isKnown = (stored: StoredCertificate): boolean =>
+      stored.window?.startMs === startMs && stored.window.endMs === endMs
+    if (isKnown(certificate)) return
+    const about = { name, start: formatInstant(startMs), end: formatInstant(endMs), explanationUrl }
+    logger.info(about, 'the CA suggests a window for the renewal')
+    const chosen = { ...window, chosenMs: startMs + Math.floor(random.next() * (endMs - startMs)) }
+    this.#storeOutcome = (state) => {
+      const entry = this.#entry(state)
+      if (entry.certificate?.chain !== chain || isKnown(entry.certificate)) return state
+      return withEntry(state, { ...entry, certificate: { ...entry.certificate, window: chosen } })
+    }
+    await this.#flushOutcome()
   }
 
   /**
@@ -232,7 +274,8 @@ export class Renewer {
     const about = { name, attempt: attempt.number }
     logger.info(about, 'ordering a certificate')
     metrics.add('certificate_orders_total')
-    const outcome = await acme.order(accountKey, name)
+    const { certificate } = this.#entry(this.#read())
+    const outcome = await acme.order(accountKey, name, certificate?.window && certificate.chain)
     if (clock.isStopped) return
     if ('error' in outcome) {
       this.#pollsToYield = pollsToYield
@@ -263,10 +306,12 @@ export class Renewer {
     const entry = this.#entry(state)
     // This node was cut off for so long that another one has obtained a newer certificate.
     if ((this.#decrypt(entry)?.notBeforeMs ?? 0) > issued.notBeforeMs && entry.attempt === null) return state
+    const former = entry.certificate
     const certificate = {
       ...issued,
       key: this.#options.cipher.encrypt(issued.key),
       obtainedAtMs: this.#nowMs(),
+      earlyRenewals: former !== null && isWantedEarly(former) ? (former.earlyRenewals ?? 0) + 1 : 0,
     }
     // A retired secret may have leaked, and whoever has the account key can pass this cluster's challenges.
     const account =

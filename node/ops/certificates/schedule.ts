@@ -2,7 +2,7 @@
 
 import { hourMs } from '../../util/durations.ts'
 import { exponentialDelayMs } from '../../util/timing.ts'
-import type { Attempt, Entry, Reach } from './state.ts'
+import type { Attempt, Reach, StoredCertificate } from './state.ts'
 
 /**
  * Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is
@@ -30,19 +30,45 @@ const publicLifetimeMsMin = 96 * hourMs
  * delays nothing.
  */
 const skewMsMax = 60_000
+/**
+ * The least age at which a certificate follows its window, by the number of early renewals in a row before
+ * it. A CA that wants every new certificate replaced thus gets five orders in a week, which is its limit.
+ */
+const earlyRenewalAgesMs = [0, hourMs, 6 * hourMs, 36 * hourMs]
+/** The delays between requests for renewal information. Let's Encrypt asks for at least two a day. */
+const infoDelay = { minMs: 60_000, defaultMs: 6 * hourMs, maxMs: 12 * hourMs }
 
 function remainingMs(sinceMs: number, delayMs: number, nowMs: number): number {
   return delayMs === 0 || sinceMs > nowMs + skewMsMax ? 0 : Math.max(0, sinceMs + delayMs - nowMs)
 }
 
-/** Returns when a certificate is due for renewal: after two thirds of its lifetime, or on request. */
-export function getRenewalMs(certificate: NonNullable<Entry['certificate']>, nowMs: number): number {
-  const { notBeforeMs, notAfterMs, obtainedAtMs, withdrawnAtMs } = certificate
+/**
+ * Returns when a certificate is due for renewal: on request, in the CA's window, or else after two thirds of
+ * its lifetime. Whatever the window says, a sixth of the lifetime remains for failed attempts.
+ */
+export function getRenewalMs(certificate: StoredCertificate, nowMs: number): number {
+  const { notBeforeMs, notAfterMs, obtainedAtMs, withdrawnAtMs, window, earlyRenewals = 0 } = certificate
   if (withdrawnAtMs !== undefined) return Math.min(withdrawnAtMs, nowMs)
   const thirdMs = (notAfterMs - notBeforeMs) / 3
+  const wantedMs = Math.min(window?.chosenMs ?? notAfterMs - thirdMs, notAfterMs - thirdMs / 2)
   // With clocks that are far ahead, every new certificate would otherwise be due at once.
-  const earliestMs = obtainedAtMs > nowMs + skewMsMax ? 0 : obtainedAtMs + thirdMs
-  return Math.max(notAfterMs - thirdMs, earliestMs)
+  const ageMsMin = Math.min(thirdMs, (window && earlyRenewalAgesMs[earlyRenewals]) ?? Infinity)
+  return Math.max(wantedMs, obtainedAtMs > nowMs + skewMsMax ? 0 : obtainedAtMs + ageMsMin)
+}
+
+/** Returns whether the CA wants a certificate replaced before it has served for a third of its lifetime. */
+export function isWantedEarly({ notBeforeMs, notAfterMs, obtainedAtMs, window }: StoredCertificate): boolean {
+  return window !== undefined && window.chosenMs < obtainedAtMs + (notAfterMs - notBeforeMs) / 3
+}
+
+/**
+ * Returns how long to wait before asking for renewal information again (RFC 9773, section 4.3). `failures`
+ * counts the temporary failures in a row.
+ */
+export function getInfoDelayMs(retryAfterMs: number, failures: number): number {
+  const { minMs, defaultMs, maxMs } = infoDelay
+  if (retryAfterMs > 0) return Math.min(maxMs, Math.max(minMs, retryAfterMs))
+  return failures === 0 ? defaultMs : exponentialDelayMs(failures, { minMs, maxMs: defaultMs })
 }
 
 type Situation = {

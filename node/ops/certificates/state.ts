@@ -46,6 +46,10 @@ const entrySchema = z.object({
       obtainedAtMs: z.number(),
       /** When an operator asked to replace it. */
       withdrawnAtMs: z.number().optional(),
+      /** The window in which the CA wants it to be renewed, and the random time that was chosen in it. */
+      window: z.object({ startMs: z.number(), endMs: z.number(), chosenMs: z.number() }).optional(),
+      /** How many certificates in a row before this one were renewed early, at the CA's request. */
+      earlyRenewals: z.int().optional(),
     })
     .nullable(),
   attempt: attemptSchema.nullable(),
@@ -62,6 +66,8 @@ export type Reach = z.infer<typeof reachSchema>
 export type Attempt = z.infer<typeof attemptSchema>
 /** The certificate of one domain from one CA. */
 export type Entry = z.infer<typeof entrySchema>
+/** A certificate with its encrypted key, and what decides its renewal. */
+export type StoredCertificate = NonNullable<Entry['certificate']>
 /** What the cluster knows about ACME. Times are those of the calendar. */
 export type AcmeState = z.infer<typeof stateSchema>
 

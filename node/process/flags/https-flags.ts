@@ -63,7 +63,7 @@ export const httpsFlags = {
   },
   'acme-email': {
     value: 'ADDRESS',
-    help: 'contact address for the certificate authority',
+    help: "contact address for the certificate authority; Let's Encrypt sends it no warnings",
     schema: z.email('an e-mail address'),
     optional: true,
   },

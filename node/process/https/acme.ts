@@ -9,23 +9,31 @@ import {
   type AcmeClient,
   type Certificate,
   type OrderFailure,
+  type RenewalInfo,
 } from '../../ops/certificates/port.ts'
 import { exponentialDelayMs } from '../../util/timing.ts'
 import { describeError, withDeadline } from '../network/http-client.ts'
-import { parseCertificate } from './certificate.ts'
+import { getCertificateId, parseCertificate } from './certificate.ts'
 
 /** The largest response is a chain, which has about 4 kB. */
 const responseSizeBytesMax = 64 * 1024
 const pollDelay = { minMs: 250, maxMs: 4_000 }
+const renewalInfoTimeoutMs = 10_000
 
 const problemSchema = z.object({ detail: z.string() })
+const directorySchema = z.object({ renewalInfo: z.url() })
+const instantMs = z.iso.datetime({ offset: true }).transform((instant) => Date.parse(instant))
+const renewalInfoSchema = z.object({
+  suggestedWindow: z.object({ start: instantMs, end: instantMs }).refine(({ start, end }) => start < end),
+  explanationURL: z.url().max(500).optional().catch(undefined),
+})
 
 type AcmeOptions = {
   readonly directoryUrl: string
   readonly email: string | null
-  readonly name: string
   readonly timeoutMs?: number
 }
+type OrderOptions = AcmeOptions & { readonly name: string; readonly replacedChain: string | undefined }
 
 function generateKey() {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -52,14 +60,49 @@ async function readText({ body }: Response): Promise<string> {
   return bytes.toString()
 }
 
+async function send(url: string, options: RequestInit) {
+  const response = await fetch(url, { ...options, redirect: 'error' }).catch((error: Error) => {
+    throw new Error(`no connection to ${new URL(url).host}: ${describeError(error.cause ?? error)}`, {
+      cause: error,
+    })
+  })
+  const retryAfterMs = parseRetryAfterMs(response.headers.get('retry-after') ?? '')
+  return { response, data: await readText(response), retryAfterMs }
+}
+
+/** The library knows no renewal information, and these two requests need no signature. */
+async function fetchRenewalInfo(options: AcmeOptions, chain: string): Promise<RenewalInfo> {
+  let retryAfterMs = 0
+  const get = async (url: string): Promise<unknown> => {
+    const sent = await withDeadline(options.timeoutMs ?? renewalInfoTimeoutMs, (signal) =>
+      send(url, { headers: { 'User-Agent': 'souk' }, signal }),
+    )
+    const { status, ok } = sent.response
+    retryAfterMs = sent.retryAfterMs
+    if (status === 429 || status >= 500) throw new Error(`the CA responded with status ${status}`)
+    return ok ? JSON.parse(sent.data) : null
+  }
+  try {
+    const base = directorySchema.safeParse(await get(options.directoryUrl)).data?.renewalInfo
+    const id = getCertificateId(chain)
+    if (base === undefined || id === null) return { window: null, retryAfterMs }
+    const info = renewalInfoSchema.safeParse(await get(`${base.replace(/\/$/, '')}/${id}`)).data
+    if (info === undefined) return { window: null, retryAfterMs }
+    const { start: startMs, end: endMs } = info.suggestedWindow
+    return { window: { startMs, endMs }, explanationUrl: info.explanationURL, retryAfterMs }
+  } catch (error) {
+    return { window: null, retryAfterMs, error: describeError(error) }
+  }
+}
+
 /** One order, from the account to the certificate (RFC 8555, section 7.1). */
 class OrderRun {
-  readonly #options: AcmeOptions
+  readonly #options: OrderOptions
   #kind: OrderFailure['kind'] = 'other'
   /** What the CA's latest response said. The library's errors carry only a text. */
   #last = { isError: false, problem: '', retryAfterMs: 0 }
 
-  constructor(options: AcmeOptions) {
+  constructor(options: OrderOptions) {
     this.#options = options
   }
 
@@ -69,7 +112,7 @@ class OrderRun {
     acme.axios.defaults.adapter = this.#createAdapter(signal)
     const client = new acme.Client({ directoryUrl, accountKey })
     await this.#logIn(client)
-    const order = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] })
+    const order = await this.#create(client)
     await this.#authorize(client, order, signal)
     const { key } = generateKey()
     const [, request] = await acme.crypto.createCsr({ altNames: [name] }, key)
@@ -95,17 +138,11 @@ class OrderRun {
         'Content-Type': 'application/jose+json',
         'User-Agent': `souk ${String(config.headers['User-Agent'])}`,
       }
-      const options = { method, headers, body, signal, redirect: 'error' } as const
-      const response = await fetch(url, options).catch((error: Error) => {
-        throw new Error(`no connection to ${new URL(url).host}: ${describeError(error.cause ?? error)}`, {
-          cause: error,
-        })
-      })
-      const data = await readText(response)
+      const { response, data, retryAfterMs } = await send(url, { method, headers, body, signal })
       this.#last = {
         isError: !response.ok,
         problem: /urn:ietf:params:acme:error:(\w+)/.exec(data)?.[1] ?? '',
-        retryAfterMs: parseRetryAfterMs(response.headers.get('retry-after') ?? ''),
+        retryAfterMs,
       }
       const { status, statusText } = response
       return { config, data, status, statusText, headers: Object.fromEntries(response.headers) }
@@ -122,6 +159,22 @@ class OrderRun {
       if (this.#last.problem === 'unauthorized') this.#kind = 'account'
       if (this.#last.problem !== 'accountDoesNotExist') throw error
       await client.createAccount({ termsOfServiceAgreed: true, ...details })
+    }
+  }
+
+  /** An order that names the certificate it replaces is exempt from Let's Encrypt's rate limits. */
+  async #create(client: Client): Promise<Order> {
+    const { name, replacedChain } = this.#options
+    const plain = { identifiers: [{ type: 'dns', value: name }] }
+    const renewal = { ...plain, replaces: replacedChain && getCertificateId(replacedChain) }
+    if (!renewal.replaces) return await client.createOrder(plain)
+    try {
+      return await client.createOrder(renewal)
+    } catch (error) {
+      const { isError, problem, retryAfterMs } = this.#last
+      if (!isError || problem === 'rateLimited' || retryAfterMs > 0) throw error
+      // An interrupted order has claimed the certificate, or it belongs to a former account.
+      return await client.createOrder(plain)
     }
   }
 
@@ -155,12 +208,13 @@ class OrderRun {
 /**
  * Returns an ACME client. A process may run one order at a time, because the library's transport is global.
  */
-export function createAcmeClient(options: Omit<AcmeOptions, 'name'>): AcmeClient {
+export function createAcmeClient(options: AcmeOptions): AcmeClient {
   return {
     directoryUrl: options.directoryUrl,
     createAccountKey: generateKey,
-    order: async (accountKey, name) => {
-      const order = new OrderRun({ ...options, name })
+    fetchRenewalInfo: (chain) => fetchRenewalInfo(options, chain),
+    order: async (accountKey, name, replacedChain) => {
+      const order = new OrderRun({ ...options, name, replacedChain })
       const issued = withDeadline(options.timeoutMs ?? orderTimeoutMs, (signal) =>
         order.run(accountKey, signal),
       )

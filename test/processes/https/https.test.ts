@@ -6,7 +6,7 @@ import type { LookupFunction } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { makeCertificate } from '../../fixtures/certificate.ts'
-import { pebbleRequirements, startPebble } from '../../fixtures/pebble.ts'
+import { pebbleRequirements, recentPebble, startPebble, type PebbleOptions } from '../../fixtures/pebble.ts'
 import { until } from '../../fixtures/real-cluster.ts'
 import { isListening, requestTls } from '../../fixtures/tls-client.ts'
 import { linux, needs, program } from '../../harness/requirements.ts'
@@ -14,9 +14,9 @@ import { createSecret, createSite, type SiteHost } from './site.ts'
 
 const withPebble = needs(linux, ...pebbleRequirements)
 
-async function createAcmeSite(domain: string, lifetimeSeconds = 90 * 86_400) {
+async function createAcmeSite(domain: string, options: PebbleOptions = {}) {
   const site = await createSite(domain, 3)
-  const pebble = await startPebble({ httpPort: site.redirectPort, lifetimeSeconds })
+  const pebble = await startPebble({ httpPort: site.redirectPort, ...options })
   onTestFinished(pebble.close)
   Object.assign(site.env, { NODE_EXTRA_CA_CERTS: pebble.caFile, SOUK_ACME_URL: pebble.directoryUrl })
   const get = (host: string, more: RequestOptions = {}) =>
@@ -110,7 +110,7 @@ test(
   'the certificate is renewed while the former primary is down, and connections stay open',
   withPebble,
   async () => {
-    const site = await createAcmeSite('shop.test', 45)
+    const site = await createAcmeSite('shop.test', { lifetimeSeconds: 45 })
     const { hosts, pebble, get, waitForPort } = site
     const [first, second, third] = hosts
     pebble.setAddresses(site.name, site.addresses)
@@ -208,5 +208,35 @@ test(
       stdout: expect.stringContaining(alias),
     })
     expect(new Set([...before, ...(await listSerials())]).size).toBe(4)
+  },
+)
+
+test(
+  'a certificate is replaced when the CA moves its window into the past, as for a revocation',
+  needs(linux, ...pebbleRequirements, recentPebble),
+  async () => {
+    const site = await createAcmeSite('shop.test', { hasRenewalInfo: true })
+    const { pebble } = site
+    const [host] = site.hosts
+    site.env['TEST_ADDRESSES'] = host.address
+    pebble.setAddresses(site.name, [host.address])
+    const getSerial = async () => (await site.get(host.address)).serial
+    const waitForWindows = (count: number) =>
+      until(`${count} windows are known`, () => host.log.split('suggests a window').length > count)
+    host.start('--expect=1')
+    await site.waitForPort(host)
+    await waitForWindows(1)
+    const first = await getSerial()
+
+    pebble.setWindow(first, new Date(Date.now() - 120_000), new Date(Date.now() - 60_000))
+    host.reload()
+    await until('it is replaced', async () => (await getSerial()) !== first)
+    expect(pebble.log()).toContain('is a replacement of')
+
+    // The CA refuses to let the new account name the certificate of the former one.
+    await waitForWindows(3)
+    expect(await site.souk('certificate', 'replace')).toMatchObject({ code: 0 })
+    expect(pebble.log().match(/Issued certificate/g)).toHaveLength(3)
+    expect(host.log).not.toContain('the certificate order failed')
   },
 )

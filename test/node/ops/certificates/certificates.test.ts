@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
-import { dayMs } from '../../../../node/util/durations.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 import { extractShopDatabase, restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { startCluster, type ClusterSpec, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createKeyring, SimulatedDomain } from '../../../fixtures/simulated-domain.ts'
 import type { Host } from '../../../sim/machines/host.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 
 const getChain = ({ api }: Host) => api.certificates.current()?.chain
 
@@ -219,4 +220,42 @@ test('an early replacement gives every node a new certificate from a new account
   await cluster.runFor(10_000)
   expect(domain.orders.length).toBe(2)
   expect(certificates.answerChallenge('token') === answer).toBe(false)
+})
+
+/** Returns renewal information with a window of one day. */
+function adviseDay(day: number) {
+  const startMs = wallStartMs + day * dayMs
+  return { window: { startMs, endMs: startMs + dayMs }, retryAfterMs: 6 * hourMs }
+}
+
+test('all nodes keep one time in the CA’s window, and ask only as often as it says', async () => {
+  const { cluster, domain } = await start()
+  let requests = 0
+  domain.advise = () => {
+    requests += 1
+    return adviseDay(70)
+  }
+  const old = await waitForCertificate(cluster)
+  await cluster.runFor(5_000)
+  const listTimes = () => cluster.hosts.map(({ api }) => Date.parse(api.certificates.status()!.renewsAt!))
+  const chosenMs = listTimes()[0]!
+  expect(Math.floor((chosenMs - wallStartMs) / dayMs)).toBe(70)
+  cluster.setClusterTime(69 * dayMs)
+  await cluster.runFor(10_000)
+  expect(listTimes()).toEqual([chosenMs, chosenMs, chosenMs])
+  expect({ requests, orders: domain.orders.length }).toEqual({ requests: 2 * 3, orders: 1 })
+  cluster.setClusterTime(71 * dayMs)
+  await waitForCertificate(cluster, old)
+})
+
+test('a revocation that only a non-voter hears of causes one order, even if the CA repeats it', async () => {
+  const { cluster, domain } = await start({ nodes: 4, eligible: 3 })
+  const old = await waitForCertificate(cluster)
+  await cluster.runFor(3_000)
+  domain.advise = (_, { name }) =>
+    name === 'n4' ? adviseDay(-1) : { window: null, retryAfterMs: 0, error: 'no route' }
+  cluster.setClusterTime(7 * hourMs)
+  await waitForCertificate(cluster, old)
+  await cluster.runFor(15_000)
+  expect(domain.orders.length).toBe(2)
 })

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { getRenewalMs, getRetryDelayMs } from '../../../../node/ops/certificates/schedule.ts'
+import { getInfoDelayMs, getRenewalMs, getRetryDelayMs } from '../../../../node/ops/certificates/schedule.ts'
 import type { Attempt } from '../../../../node/ops/certificates/state.ts'
 import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 
@@ -51,4 +51,24 @@ test.each([
 ])('$lifetime days, obtained on day $obtained by our clock, seen on day $now: due on day $due', (days) => {
   const times = { notBeforeMs: 0, notAfterMs: days.lifetime * dayMs, obtainedAtMs: days.obtained * dayMs }
   expect(getRenewalMs({ chain: '', key: {}, ...times }, days.now * dayMs)).toBe(days.due * dayMs)
+})
+
+test.for([
+  { chosenDay: 20, earlyRenewals: 0, dueDay: 20 },
+  { chosenDay: 100, earlyRenewals: 0, dueDay: 75 },
+  { chosenDay: -1, earlyRenewals: 0, dueDay: 0 },
+  { chosenDay: -1, earlyRenewals: 3, dueDay: 1.5 },
+  { chosenDay: -1, earlyRenewals: 4, dueDay: 30 },
+])('a window on day $chosenDay, after $earlyRenewals early renewals, is due on day $dueDay', (given) => {
+  const { chosenDay, earlyRenewals, dueDay } = given
+  const window = { startMs: 0, endMs: 0, chosenMs: chosenDay * dayMs }
+  const times = { notBeforeMs: 0, obtainedAtMs: 0, notAfterMs: 90 * dayMs }
+  expect(getRenewalMs({ chain: '', key: {}, ...times, window, earlyRenewals }, 0)).toBe(dueDay * dayMs)
+})
+
+test('renewal information is requested between once a minute and twice a day', () => {
+  expect(getInfoDelayMs(1_000, 0)).toBe(60_000)
+  expect(getInfoDelayMs(30 * dayMs, 0)).toBe(12 * hourMs)
+  expect(getInfoDelayMs(0, 1)).toBe(60_000)
+  expect(getInfoDelayMs(0, 1_000)).toBe(6 * hourMs)
 })

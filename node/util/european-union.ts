@@ -6,3 +6,9 @@ export const memberStates: readonly string[] =
 export function isInEuropeanUnion(country: string | null): boolean {
   return country !== null && memberStates.includes(country)
 }
+
+/** The European Economic Area, with the parts of Finland and France that have their own country codes. */
+export const eeaCountries: ReadonlySet<string> = new Set([
+  ...memberStates,
+  ...'IS LI NO AX GF GP MF MQ RE YT'.split(' '),
+])

@@ -1,6 +1,6 @@
 /** Checks the settings of the manual payment methods, for the admin page and the API. */
 
-import { isValidBIC, isValidIBAN } from 'ibantools'
+import { isQRIBAN, isValidBIC, isValidIBAN } from 'ibantools'
 import type { PaymentSettings } from '../../../node/shop/orders/payment-methods.ts'
 import type { BankAccount } from '../../../node/util/bank-account.ts'
 import { isCountry } from '../../../node/util/countries.ts'
@@ -19,6 +19,11 @@ function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings)
     yield { path: 'bankTransfer.account.holder', message: t('enter the name exactly as the bank has it') }
   if (account !== undefined && !isValidIBAN(account.iban))
     yield { path: 'bankTransfer.account.iban', message: t('not a valid IBAN; check it for a typing error') }
+  else if (account !== undefined && isQRIBAN(account.iban))
+    yield {
+      path: 'bankTransfer.account.iban',
+      message: t('a QR-IBAN can’t be paid with an order number; enter your account’s ordinary IBAN'),
+    }
   if (account !== undefined && account.bic !== '' && !isValidBIC(account.bic))
     yield { path: 'bankTransfer.account.bic', message: t('not a valid BIC, which has 8 or 11 characters') }
   const unknown = onDelivery.countries?.find((code) => !isCountry(code))

@@ -1,3 +1,4 @@
+import { eeaCountries } from '../../util/european-union.ts'
 import { invalidField } from '../../util/field-errors.ts'
 import { type CheckoutSettings, listShippingCountries } from '../quotes/checkout-settings.ts'
 import type { QuoteService } from '../quotes/quotes.ts'
@@ -6,15 +7,6 @@ import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { type ContentPage, pageRecords, type ContentPageSummary } from './content-page.ts'
 import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './legal.ts'
-
-/** The European Economic Area, with the parts of Finland and France that have their own country codes. */
-const eeaCountries: ReadonlySet<string> = new Set(
-  [
-    'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK',
-    'IS LI NO',
-    'AX GF GP MF MQ RE YT',
-  ].flatMap((codes) => codes.split(' ')),
-)
 
 const footerPagesMax = 20
 

@@ -1,15 +1,22 @@
 /** The QR code that banking apps scan for a SEPA credit transfer. Source: EPC069-12, version 3. */
 
-import { isSEPACountry } from 'ibantools'
+import { isQRIBAN, isSEPACountry } from 'ibantools'
 import { encode } from 'uqr'
 import type { BankAccount } from '../../../../node/util/bank-account.ts'
+import { eeaCountries } from '../../../../node/util/european-union.ts'
 
 const payloadBytesMax = 331
 const amountCentsMax = 99_999_999_999
 const referenceLengthMax = 140
 
+/** Returns whether an account has no code until it gets a BIC, which is optional only in the EEA. */
+export function lacksBic({ iban, bic }: BankAccount): boolean {
+  const country = iban.slice(0, 2)
+  return bic === '' && isSEPACountry(country) && !eeaCountries.has(country)
+}
+
 /**
- * Returns the text of the code, or null if the account is outside SEPA or the transfer exceeds the format's
+ * Returns the text of the code, or null if a bank would refuse the transfer, or it exceeds the format's
  * limits.
  */
 export function createEpcPayload(
@@ -18,7 +25,8 @@ export function createEpcPayload(
   reference: string,
 ): string | null {
   const { holder, iban, bic } = account
-  if (!isSEPACountry(iban.slice(0, 2)) || reference.length > referenceLengthMax) return null
+  if (!isSEPACountry(iban.slice(0, 2)) || lacksBic(account) || isQRIBAN(iban)) return null
+  if (reference.length > referenceLengthMax) return null
   if (!Number.isInteger(amountCents) || amountCents < 1 || amountCents > amountCentsMax) return null
   const amount = `EUR${(amountCents / 100).toFixed(2)}`
   // A field is known by its line, so none may contain a line break. The empty ones are the purpose and the RF

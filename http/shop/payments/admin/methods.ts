@@ -1,6 +1,7 @@
 /** The settings page for the ways in which shoppers pay. */
 
 import { html } from 'hono/html'
+import { isQRIBAN } from 'ibantools'
 import { instructionsLengthMax } from '../../../../node/shop/orders/payment-methods.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -10,6 +11,7 @@ import { pair, section } from '../../../core/ui/forms/fields.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { lacksBic } from '../../orders/payment/epc-qr.ts'
 import { listOfferedProviders } from '../../orders/payment/provider.ts'
 import { preparePaymentSettings } from '../settings.ts'
 import { gatewaySections } from './gateways.ts'
@@ -58,6 +60,21 @@ function noMethodWarning(): Html {
     'No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.',
   )
   return html`<p class="notice warning">${text}</p>`
+}
+
+function accountWarning({ node }: AppContext): Html | '' {
+  const { account } = node.payments.settings().value.bankTransfer
+  const warn = (text: string): Html => html`<p class="notice warning">${text}</p>`
+  if (account === undefined) return ''
+  // Earlier releases accepted one.
+  if (isQRIBAN(account.iban))
+    return warn(
+      t(
+        'Banks refuse transfers to your QR-IBAN, because orders have no QR reference. Enter your account’s ordinary IBAN.',
+      ),
+    )
+  if (node.catalog.currency().code !== 'EUR' || !lacksBic(account)) return ''
+  return warn(t('Enter your BIC to give shoppers a QR code. It is required for an account outside the EEA.'))
 }
 
 function methodInputs(input: InputTypes) {
@@ -115,6 +132,7 @@ export const paymentPages = editPages({
   layout: async ({ bankTransfer, onDelivery }, visit) => ({
     title: t('Payments'),
     intro: html`${visit.shop.node.payments.listMethods().length === 0 ? noMethodWarning() : ''}
+      ${accountWarning(visit.shop)}
       <div class="settings-form">${await providerSection(visit)}</div>`,
     fields: [
       section(

@@ -10,6 +10,14 @@ describe('the EPC QR code', () => {
     )
   })
 
+  test('needs a BIC only outside the EEA', () => {
+    const countries = ['NO', 'IS', 'LI', 'CH', 'GB', 'GI', 'MC', 'SM', 'AD', 'VA']
+    const listWithCode = (bic: string) =>
+      countries.filter((country) => createEpcPayload({ ...account, iban: `${country}00`, bic }, 1, 'S-1'))
+    expect(listWithCode('')).toEqual(['NO', 'IS', 'LI'])
+    expect(listWithCode('POFICHBE')).toEqual(countries)
+  })
+
   test('is a square without a margin', () => {
     const rows = createEpcMatrix(account, 1_680, 'S-000123')!
     expect(rows.map((row) => row.length)).toEqual(rows.map(() => rows.length))
@@ -20,6 +28,7 @@ describe('the EPC QR code', () => {
     ['no amount', account, 0, 'S-1'],
     ['a billion euros', account, 100_000_000_000, 'S-1'],
     ['an account outside SEPA', { ...account, iban: 'BR1800360305000010009795493C1' }, 100, 'S-1'],
+    ['a QR-IBAN', { ...account, iban: 'CH4431999123000889012', bic: 'POFICHBE' }, 100, 'S-1'],
     ['more than 331 bytes', { ...account, holder: '陶'.repeat(70) }, 100, 'x'.repeat(100)],
   ])('is left out for %s', (_name, to, amountCents, reference) => {
     expect(createEpcMatrix(to, amountCents, reference)).toBeNull()

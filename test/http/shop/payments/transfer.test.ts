@@ -103,3 +103,17 @@ test('a bad setting gets its error at the field, and changes nothing', async () 
     onDelivery: { countries: ['DE', 'AT'] },
   })
 })
+
+test('a QR-IBAN is refused, and an ordinary Swiss account in euros is asked for its BIC', async () => {
+  const { app } = await startShop({ nodeConfig: { currency: 'EUR' } })
+  const save = (iban: string) => {
+    const json = { bankTransfer: { enabled: true, account: { holder: 'Basar AG', iban } } }
+    return fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers: asAdmin, json })
+  }
+  expect((await save('ch44 3199 9123 0008 8901 2')).json['errors']).toMatchObject([
+    { path: 'bankTransfer.account.iban', message: expect.stringContaining('ordinary IBAN') },
+  ])
+  expect((await save('CH93 0076 2011 6238 5295 7')).status).toBe(200)
+  const owner = await AdminClient.at(app)
+  expect((await owner.get('/admin/payments')).text).toContain('Enter your BIC')
+})

@@ -7,15 +7,11 @@ import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
 import { defineService, type AppContext, type AppRequest } from '../../../core/context.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { toPixelFile } from '../../../core/ui/theme/logo.ts'
 import { rasterizeLogo } from '../../images/resize.ts'
 import { toEInvoice } from '../e-invoice.ts'
 import { toSheet } from '../sheet.ts'
-import { PdfThread, type PdfCaller, type PdfLogo } from './thread.ts'
-
-/** Matches the letters and digits of a script that the font lacks. */
-const otherScript = /(?![\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Arabic}\p{sc=Hebrew}0-9])[\p{L}\p{N}]/u
+import { PdfThread, type PdfCaller, type PdfLogo, type PdfTexts } from './thread.ts'
 
 /** Returns the node's PDF thread. */
 export const getPdfThread = defineService(() => new PdfThread())
@@ -44,14 +40,15 @@ async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLog
   return logo
 }
 
-/**
- * Returns a document's messages. Its dates and amounts are in English if the font can't print those of its
- * locale.
- */
-function getPrintableI18n({ branding }: AppContext, invoice: Invoice): I18n {
-  const own = branding.getI18n(invoice)
-  const isPrintable = !otherScript.test(own.day(invoice.issuedAt) + own.money(1, invoice.currency))
-  return isPrintable ? own : branding.getI18n({ ...invoice, locale: 'en' })
+function toTexts({ branding, node }: AppContext, invoice: Invoice, locale: string): PdfTexts {
+  const i18n = branding.getI18n({ ...invoice, locale })
+  const sheet = toSheet(i18n, invoice)
+  return {
+    sheet,
+    eInvoice: toEInvoice(i18n, invoice, sheet, node.catalog.currency().digits),
+    locale: i18n.languages.document,
+    unprintableNotice: i18n.t('sheet.unprintable'),
+  }
 }
 
 /** Returns the file name of a document's PDF, such as `INV-000001.pdf`. */
@@ -70,16 +67,12 @@ export async function renderInvoicePdf(
   caller: PdfCaller,
 ): Promise<{ name: string; bytes: Uint8Array }> {
   const logo = await loadLogo(shop, invoice)
-  const i18n = getPrintableI18n(shop, invoice)
-  const sheet = toSheet(i18n, invoice)
   const request = {
-    sheet,
+    ...toTexts(shop, invoice, invoice.locale),
+    ...(invoice.locale !== 'en' && { english: toTexts(shop, invoice, 'en') }),
     logo,
-    eInvoice: toEInvoice(i18n, invoice, sheet, shop.node.catalog.currency().digits),
     issuedAt: invoice.issuedAt,
-    locale: i18n.languages.document,
     paper: ['US', 'CA', 'MX'].includes(invoice.sellerCountry ?? '') ? 'LETTER' : 'A4',
-    unprintableNotice: i18n.t('sheet.unprintable'),
   }
   return { name: formatPdfName(invoice), bytes: await getPdfThread(shop).render(request, caller) }
 }

@@ -7,17 +7,23 @@ import type { Sheet } from '../sheet.ts'
 /** A logo as RGB pixels of three bytes each. */
 export type PdfLogo = { width: number; height: number; bytes: Uint8Array }
 
-/** All that a PDF is made of. */
-export type PdfRequest = {
+/** What a PDF says, in one locale. */
+export type PdfTexts = {
   readonly sheet: Sheet
-  readonly logo: PdfLogo | null
   readonly eInvoice: Ubl | null
-  readonly issuedAt: string
   readonly locale: string
-  /** PDFKit's name of the paper size. */
-  readonly paper: string
   /** Printed if the font lacks a character. */
   readonly unprintableNotice: string
+}
+
+/** All that a PDF is made of. */
+export type PdfRequest = PdfTexts & {
+  /** Printed instead if the font lacks fewer of its characters, as with `AZN 50.00` for `50,00 ₼`. */
+  readonly english?: PdfTexts
+  readonly logo: PdfLogo | null
+  readonly issuedAt: string
+  /** PDFKit's name of the paper size. */
+  readonly paper: string
 }
 
 /** Who waits for a PDF. */

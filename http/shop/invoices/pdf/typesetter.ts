@@ -13,7 +13,7 @@ export type Line = { readonly text: string; readonly style: Style }
 
 // Its types describe an ES module, but Node.js loads it as CommonJS.
 const bidi = (bidiPackage as unknown as typeof bidiPackage.default)()
-const rightToLeft = /[\p{sc=Arabic}\p{sc=Hebrew}]/u
+const rightToLeft = /[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Nko}]/u
 
 /** Returns the height of a line, in points. */
 export function getLineHeight({ style }: Line): number {
@@ -69,18 +69,36 @@ export class Typesetter {
   }
 
   #toPrintable(text: string, face: Face): string {
-    const plain = text
-      .normalize('NFC')
-      // Versions of ICU differ in the spaces that they put into amounts and dates.
-      .replaceAll(/[\u2009\u202F]/g, '\u00A0')
-      .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')
-      .replaceAll(/(?!\u200C)\p{Default_Ignorable_Code_Point}/gu, '')
-    return plain.replaceAll(/[^ -~]/gu, (character) => {
-      if (face.hasGlyphForCodePoint(character.codePointAt(0)!)) return character
-      this.hasReplaced = true
+    const printable = toPrintable(text, face)
+    this.hasReplaced ||= printable.missingCount > 0
+    return printable.text
+  }
+}
+
+/** Returns a text with U+FFFD for each character that the font lacks, and how many those are. */
+function toPrintable(text: string, face: Face): { text: string; missingCount: number } {
+  const isInFont = (character: string): boolean => face.hasGlyphForCodePoint(character.codePointAt(0)!)
+  let missingCount = 0
+  const printable = text
+    .normalize('NFC')
+    // Versions of ICU differ in the spaces that they put into amounts and dates.
+    .replaceAll(/[\u2009\u202F]/g, '\u00A0')
+    .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')
+    .replaceAll(/(?!\u200C)\p{Default_Ignorable_Code_Point}/gu, '')
+    .replaceAll(/[^ -~]/gu, (character) => {
+      if (isInFont(character)) return character
+      // Unicode has other spellings for some, such as `kg` for `㎏`, and `1` for a full-width digit.
+      const equivalent = character.normalize('NFKD')
+      if (Array.from(equivalent).every(isInFont)) return equivalent
+      missingCount += 1
       return '\uFFFD'
     })
-  }
+  return { text: printable, missingCount }
+}
+
+/** Counts the characters of a text that can't be printed, once for each font that lacks them. */
+export function countUnprintable(text: string): number {
+  return Object.values(fonts).reduce((sum, face) => sum + toPrintable(text, face).missingCount, 0)
 }
 
 /** Splits a line into runs of one direction, from left to right (UAX #9). */

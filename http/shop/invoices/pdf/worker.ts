@@ -6,7 +6,8 @@ import { lowerThreadPriority, serve } from '../../../../node/core/thread.ts'
 import { attachEInvoice } from './factur-x.ts'
 import { fonts } from './fonts.ts'
 import { drawSheet } from './layout.ts'
-import type { PdfRequest } from './thread.ts'
+import type { PdfRequest, PdfTexts } from './thread.ts'
+import { countUnprintable } from './typesetter.ts'
 
 lowerThreadPriority()
 
@@ -33,4 +34,9 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
   return await buffer(pdf)
 }
 
-await serve(render)
+function chooseTexts({ english, ...own }: PdfRequest): PdfRequest {
+  const count = ({ sheet }: PdfTexts): number => countUnprintable(JSON.stringify(sheet))
+  return english !== undefined && count(english) < count(own) ? { ...own, ...english } : own
+}
+
+await serve((request: PdfRequest) => render(chooseTexts(request)))

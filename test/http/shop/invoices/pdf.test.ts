@@ -215,7 +215,23 @@ test('a PDF says so if, and only if, its font lacks a character', scale, async (
     const without = await thread.render({ ...request, unprintableNotice: '' }, 'staff')
     return !Buffer.from(without).equals(await thread.render(request, 'staff'))
   }
-  expect(await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد')).toBe(false)
+  expect(await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد ５㎏')).toBe(false)
   expect(await hasNotice('山田')).toBe(true)
   await thread.stop()
+})
+
+test('a PDF is in English only if the font lacks characters of its locale', scale, async () => {
+  const { app } = await stockedShop()
+  await configure(app)
+  await buyLamps(app)
+  const stored = (await app.node.invoices.get('INV-000001'))!
+  const buyer = { ...stored.buyer!, name: '山田' }
+  const render = async (locale: string, currency: string) => {
+    vi.spyOn(app.node.invoices, 'get').mockResolvedValue({ ...stored, buyer, locale, currency })
+    return hash('sha256', await download(app, staffPath))
+  }
+  expect(await render('az-AZ', 'AZN')).toBe(await render('en', 'AZN'))
+  const english = await render('en', 'EUR')
+  expect(await render('th-TH', 'EUR')).toBe(english)
+  expect(await render('az-AZ', 'EUR')).not.toBe(english)
 })

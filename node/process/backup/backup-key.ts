@@ -13,6 +13,14 @@ import type { AgeRequest } from './age-thread.ts'
 export const ageMagic = Buffer.from('age-encryption.org/v1\n')
 
 const identityPattern = /^AGE-SECRET-KEY-1[0-9A-Z]{58}$/gm
+/** What the `age` program also takes. `toPlainSize` knows only the header of an X25519 key. */
+const otherKeyPatterns = {
+  'a post-quantum key': /^AGE-SECRET-KEY-PQ-1/m,
+  'the key of an age plugin': /^AGE-PLUGIN-/m,
+  'a key with a passphrase': /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED)/,
+  'an SSH key': /^-----BEGIN (OPENSSH|RSA) /,
+  'a public key': /^(age1|ssh-)/m,
+}
 /** The header for one X25519 recipient, and the nonce. */
 const headerSizeBytes = 184
 const chunkSizeBytes = 64 * 1024
@@ -62,6 +70,9 @@ export class BackupKey {
    */
   constructor(text: string) {
     const [identity, ...others] = text.replaceAll('\r', '').match(identityPattern) ?? []
+    const kind = Object.entries(otherKeyPatterns).find(([, pattern]) => pattern.test(text))?.[0]
+    if (identity === undefined && kind !== undefined)
+      throw new UsageError(`${kind} is not supported as a backup key; create one with age-keygen -o FILE`)
     if (identity === undefined || others.length > 0)
       throw new UsageError('a backup key is a file of age-keygen, with one line AGE-SECRET-KEY-1…')
     this.identity = identity

@@ -110,3 +110,12 @@ test('a recovery file first offers a copy under another name, and warns before t
   ])
   expect(text).toMatch(/stops the live shop for good[^]*--take-over/)
 })
+
+test.for([
+  ['a post-quantum key', '# public key: age1pq1abc\nAGE-SECRET-KEY-PQ-1ABC\n'],
+  ['the key of an age plugin', 'AGE-PLUGIN-YUBIKEY-1ABC\n'],
+  ['a key with a passphrase', 'age-encryption.org/v1\n-> scrypt'],
+  ['a public key', 'age1abc\n'],
+] as const)('%s is refused by its name', ([kind, file]) => {
+  expect(() => new BackupKey(file)).toThrow(`${kind} is not supported`)
+})

@@ -3,13 +3,14 @@
 import { html, raw } from 'hono/html'
 import { sumByVariant } from '../../../crdt/lines.ts'
 import { noteLengthMax } from '../../../crdt/order-details.ts'
-import { legalPageKinds } from '../../../node/shop/content/legal.ts'
+import { legalPageKinds, legalSetting } from '../../../node/shop/content/legal.ts'
 import { hasRates, hasRatesByCity } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../core/ui/components.ts'
+import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { checkbox, field, type Errors, type FormState } from '../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields, addressLines } from '../addresses/address.ts'
@@ -176,6 +177,16 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
   return html`<p class="legal-links muted">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
 }
 
+/** Renders the legal guarantee notice. It precedes the summary, which must stay next to the order button. */
+function guaranteeNotice({ node }: AppContext): Html | '' {
+  const { showsGuaranteeAtCheckout } = node.settings.read(legalSetting).value
+  const page = showsGuaranteeAtCheckout ? node.content.findLegalPage('guarantee') : null
+  if (page === null) return ''
+  return html`<section id="guarantee" class="description" aria-label="${page.title}">
+    ${safeDescription(page.text)}
+  </section>`
+}
+
 /** Enter presses a form's first button, which must not be one that applies a code or changes the cart. */
 function defaultButton({ shop }: Checkout): Html {
   return html`<button class="visually-hidden" name="step" value="enter" tabindex="-1" aria-hidden="true">
@@ -223,6 +234,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
         <summary>${i18n.t('checkout.addNote')}</summary>
         ${field(filled, { ...note, label: i18n.t('checkout.note') })}
       </details>
+      ${guaranteeNotice(shop)}
     </div>
     <aside class="summary panel" id="summary" aria-label="${i18n.t('checkout.summary')}">
       <div class="summary-head row spread">

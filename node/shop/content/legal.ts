@@ -11,6 +11,10 @@ export type LegalPageKind = (typeof legalPageKinds)[number]
 
 export const legalSchema = z.object({
   pages: z.object(Object.fromEntries(legalPageKinds.map((kind) => [kind, text().max(200).optional()]))),
+  showsGuaranteeAtCheckout: z
+    .boolean()
+    .optional()
+    .describe('Whether the checkout shows the page `guarantee` in full. By default, it only links to it'),
   withdrawalFunction: z
     .enum(['auto', 'on', 'off'])
     .describe(

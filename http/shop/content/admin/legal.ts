@@ -57,6 +57,9 @@ export const legalPages = editPages({
   load: ({ shop }) => shop.node.settings.read(legalSetting),
   inputs: (input, { shop }) => ({
     pages: pagesInput(input, shop),
+    showsGuaranteeAtCheckout: input.checkbox(t('Show the legal guarantee notice in full at checkout'), {
+      hint: t('It is disputed whether a link is enough before the order.'),
+    }),
     withdrawalFunction: input.radios(t('Link on every page'), [
       ['auto', t('Automatic'), describeAutomatic(shop)],
       ['on', t('Always show')],
@@ -67,13 +70,13 @@ export const legalPages = editPages({
     }),
   }),
   save: (legal, { shop, revision }) => shop.node.content.saveLegal(legal, revision),
-  layout: ({ pages, withdrawalFunction, withdrawalDays }) => {
+  layout: ({ pages, showsGuaranteeAtCheckout, withdrawalFunction, withdrawalDays }) => {
     const disclaimer = t(
       'Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.',
     )
     const pagesSection = section(
       t('Legal pages'),
-      pages,
+      [pages, showsGuaranteeAtCheckout],
       t('They are linked in the footer and above the order button.'),
     )
     const withdrawalSection = section(

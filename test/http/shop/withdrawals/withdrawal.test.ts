@@ -6,7 +6,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, invoicingSettings, setBrand } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { ada, Shopper } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin-client.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
 
 const statement = { name: 'Erika <b>', order: 'Bestellung s-1 vom 3. Mai', email: buyerContact.email }
 const confirmed = { ...statement, key: 'k', step: 'confirm' }
@@ -220,4 +220,17 @@ test('a legal page is written from its place, and linked between total and order
   expect(/terms-error[^]*value="30"/.test(wrong.text)).toBe(true)
   expect((await clerk.post('/admin/legal', { ...form, revision: '0' })).status).toBe(412)
   expect((await clerk.post('/admin/legal', form)).status).toBe(303)
+})
+
+test('the checkout shows the guarantee notice before the summary, if the merchant says so', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  await clerk.post('/admin/pages', { title: 'Rights', text: 'Two years', legal: 'guarantee', revision: '0' })
+  const shopper = new Shopper(app)
+  await shopper.open('/products/lamp')
+  await shopper.send('/cart/items')
+  expect((await shopper.open('/checkout')).text).not.toContain('Two years')
+  const form = readFormFields((await clerk.get('/admin/legal')).text, 'settings-form')
+  await clerk.post('/admin/legal', { ...form, showsGuaranteeAtCheckout: 'on' })
+  expect((await shopper.open('/checkout')).text).toMatch(/Two years[^]*id="summary"/)
 })

@@ -4,7 +4,7 @@ import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { storefrontNavigation } from '../../core/ui/layouts/slots.ts'
 import { addressesFeature } from '../addresses/feature.ts'
-import { brandPages } from './admin/brand.ts'
+import { brandPages, logoScript } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
 import { textPages } from './admin/texts.ts'
@@ -30,6 +30,6 @@ export const contentFeature = defineFeature({
     { section: 'store', position: 40, href: '/admin/legal', label: msg('Legal') },
     { section: 'store', position: 50, href: '/admin/texts', label: msg('Storefront text') },
   ],
-  assets: [appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],
+  assets: [logoScript, appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],
   fills: [storefrontNavigation.fill({ read: contentLinks })],
 })

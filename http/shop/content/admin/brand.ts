@@ -16,6 +16,7 @@ import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { findTypeMismatch } from '../../../../node/util/image-types.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { hidden, notice } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field, checkbox, section } from '../../../core/ui/forms/fields.ts'
@@ -25,8 +26,12 @@ import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/a
 import { findLanguage, readLanguage } from '../../../core/ui/i18n/languages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
+import { drawnLogoLimits } from '../../../core/ui/theme/logo.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 import { localeInput } from './locale-input.ts'
+
+/** The script that turns a chosen SVG logo into a PNG. */
+export const logoScript = defineAsset('logo.js', new URL('./logo.js', import.meta.url))
 
 /** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
 function languageNotice({ branding }: AppContext): Html | '' {
@@ -56,9 +61,7 @@ function inheritedBrand({ node }: AppContext): ResolvedBrand {
 const logoTexts = {
   logo: {
     label: msg('Logo'),
-    hint: msg(
-      'SVG, PNG, WebP or JPEG up to {size} kB. An SVG becomes a PNG; outline its text to keep the font.',
-    ),
+    hint: msg('SVG, PNG, WebP or JPEG up to {size} kB. An SVG becomes a PNG.'),
     preview: msg('Your logo in light mode'),
     remove: msg('Remove logo'),
     removal: 'noLogo',
@@ -90,12 +93,16 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const { removal } = texts
   const { sizeBytesMax } = logoFiles[name]
   const label = t(texts.label)
-  const hint = t(texts.hint, { size: sizeBytesMax / 1024 })
+  const hint =
+    name === 'logo' && branding.brand.logo?.type === 'image/svg+xml'
+      ? t('This logo is still an SVG. If invoices or emails lack it, upload it again here.')
+      : t(texts.hint, { size: sizeBytesMax / 1024 })
   const stored = node.settings.read(brandSetting).value[name]
   const mode = name === 'darkLogo' ? 'dark' : 'light'
   const url =
     { logo: null, darkLogo: assets.darkLogoUrl(), favicon: assets.faviconUrl() }[name] ?? assets.logoUrl()
-  const attributes = html`accept="${logoTypes.join()}"`
+  const drawing = name !== 'favicon' && html`data-draw="${JSON.stringify({ ...drawnLogoLimits, mode })}"`
+  const attributes = html`accept="${logoTypes.join()}" ${drawing}`
   return new Input<Brand['logo']>({
     format: () => ({}),
     upload: async (file) => {
@@ -223,6 +230,7 @@ export const brandPages = editPages({
     )
     return {
       formClass: 'brand-form',
+      scripts: [logoScript],
       intro: html`${isLimited(visit.staff) && html`<p>${limits}</p>`}`,
       fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
         ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}

@@ -3,7 +3,13 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import { toPixelFile, withPixelLogos } from '../../../../../http/core/ui/theme/logo.ts'
-import { toSvg, toSvgLogo } from '../../../../fixtures/logos.ts'
+import {
+  createBrowserOnlyContents,
+  isRed,
+  redContents,
+  toSvg,
+  toSvgLogo,
+} from '../../../../fixtures/logos.ts'
 
 const draw = async (content: string) => sharp(await toPixelFile(toSvgLogo(toSvg('', content))))
 
@@ -29,4 +35,20 @@ test('a logo that draws nothing is refused at its field, unless the shop has it 
   const logos = { darkLogo: toSvgLogo(toSvg('', '')) }
   await expect(withPixelLogos(logos, {})).rejects.toMatchObject({ data: { errors: [{ path: 'darkLogo' }] } })
   expect(await withPixelLogos(logos, logos)).toEqual(logos)
+})
+
+test.for(Object.entries(redContents))('%s keeps its color', async ([, content]) => {
+  expect(await isRed(await toPixelFile(toSvgLogo(toSvg('', content))))).toBe(true)
+})
+
+test.for(Object.entries(await createBrowserOnlyContents()))(
+  '%s is refused by name',
+  async ([part, content]) => {
+    await expect(withPixelLogos({ logo: toSvgLogo(toSvg('', content)) }, {})).rejects.toThrow(part)
+  },
+)
+
+test('a logo can’t include a file of the host', async () => {
+  const include = `<include xmlns="http://www.w3.org/2001/XInclude" parse="text" href="${import.meta.url}"/>`
+  await expect(draw(`<text y="20">${include}</text>`)).rejects.toThrow('damaged or empty')
 })

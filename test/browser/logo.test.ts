@@ -1,0 +1,47 @@
+/** The merchant's browser draws an SVG logo. */
+
+import sharp from 'sharp'
+import { describe, expect, test } from 'vitest'
+import { brandSetting } from '../../node/shop/theme/settings.ts'
+import { createBrowserOnlyContents, isRed, redContents, toSvg } from '../fixtures/logos.ts'
+import { stock } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+describe('an SVG logo', needs(chromium), () => {
+  const shop = visitedShop(stock)
+
+  async function openForm() {
+    const { page } = await shop.visit({ colorScheme: 'dark' })
+    await logInToAdmin(page)
+    const upload = async (svg: string): Promise<void> => {
+      await page.goto('/admin/shop')
+      // The form is sent before the logo is drawn.
+      await page.evaluate(`addEventListener('change', ({ target }) => target.form.requestSubmit())`)
+      const file = { name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(svg) }
+      await page.setInputFiles('[name=logo]', file)
+    }
+    return { page, upload }
+  }
+
+  test('keeps its colors for light mode, also on a dark system', async () => {
+    const { page, upload } = await openForm()
+    for (const [name, content] of Object.entries({
+      ...redContents,
+      ...(await createBrowserOnlyContents()),
+    })) {
+      await upload(toSvg('', content))
+      await page.waitForURL(/saved/)
+      const file = Buffer.from(shop.app.node.settings.read(brandSetting).value.logo!.base64, 'base64')
+      expect(await sharp(file).metadata(), name).toMatchObject({ format: 'png', width: 720, height: 240 })
+      expect(await isRed(file), name).toBe(true)
+    }
+  })
+
+  test.for(['', '<unclosed>'])('with the content "%s" is refused at its field', async (content) => {
+    const { page, upload } = await openForm()
+    await upload(toSvg('', content))
+    expect(await page.textContent('#logo-error')).toContain('damaged or empty')
+  })
+})

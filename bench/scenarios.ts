@@ -5,6 +5,7 @@ import { catalog } from './scenarios/catalog.ts'
 import { crawl } from './scenarios/crawl.ts'
 import { failover } from './scenarios/failover.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
+import { orderSearch } from './scenarios/order-search.ts'
 import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { realOrders } from './scenarios/real-orders.ts'
@@ -27,6 +28,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     'real-orders': realOrders,
     orders,
     start,
+    'order-search': orderSearch,
     search,
     vendure,
     reads,

@@ -1,9 +1,10 @@
 /**
  * E-mail addresses as people type them. The results depend on the runtime's Unicode version, so call these
- * functions where an address enters the shop or is searched for, and never in a command. Commands may call
- * `normalizeEmail` on a stored address.
+ * functions where an address enters the shop or is indexed or searched for, and never in a rule. Rules may
+ * call `normalizeEmail` on a stored address.
  */
 
+import { domainToUnicode } from 'node:url'
 import { normalizeUnicode } from './unicode.ts'
 
 /** The longest address (RFC 5321, section 4.5.3.1.3). */
@@ -25,7 +26,7 @@ const domainName = /^(?:[a-z\d][a-z\d-]*\.)+[a-z][a-z\d-]*[a-z\d]$/i
 const dottedAddress = /^\w[\w.-]*@(?:docomo|ezweb)\.ne\.jp$/i
 
 /** Returns the ASCII form of an internationalized domain (UTS 46), and any other text unchanged. */
-export function toAsciiDomain(domain: string): string {
+function toAsciiDomain(domain: string): string {
   if (!notAscii.test(domain) || /[\s/\\?#@:%]/.test(domain)) return domain
   return URL.parse(`http://${domain}`)?.hostname ?? domain
 }
@@ -40,6 +41,14 @@ export function toStoredEmail(typed: string): string {
   const text = normalizeUnicode(typed.replace(invisible, ''), 'NFKC').replaceAll('’', "'").trim()
   const start = text.lastIndexOf('@') + 1
   return start === 0 ? text : `${text.slice(0, start)}${toAsciiDomain(text.slice(start))}`
+}
+
+/**
+ * Returns a stored address as its owner writes it, such as `max@möbel.example` for
+ * `max@xn--mbel-5qa.example`.
+ */
+export function toUnicodeEmail(email: string): string {
+  return email.replace(/(?<=@)(?:[\w-]+\.)*xn--[\w.-]+$/i, (domain) => domainToUnicode(domain) || domain)
 }
 
 /** Returns whether the result of `toStoredEmail` is an address at a domain that mail can be sent to. */

@@ -5,7 +5,10 @@
 
 import { copyFileSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
+import { batchLengthMin } from '../../node/shop/orders/search/order-index.ts'
+import { closing } from '../../node/util/closing.ts'
 import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { lamp } from '../fixtures/shop.ts'
 import { ApiClient } from './api-client.ts'
@@ -24,16 +27,21 @@ function findAddress(directory: string): string[] {
   })
 }
 
+function hasSearchKey(directory: string): boolean {
+  using database = closing(new Database(join(directory, 'shop.db'), { readonly: true }))
+  return database.prepare('SELECT 1 FROM order_keys WHERE word = ?').get(email) !== undefined
+}
+
 test('an erased e-mail remains in no file', async () => {
   await withCluster({ nodes: 3 }, async (cluster, { primary }) => {
     const nodes = ['n1', 'n2', 'n3']
     const away = nodes.find((node) => node !== primary) ?? ''
     const api = new ApiClient(cluster, [primary ?? ''])
-    const send = async (method: string, path: string, token: string, json: object) => {
+    const send = async (method: string, path: string, token: string, json: object, key = path) => {
       const response = await api.requestWithRetry(path, {
         method,
         json,
-        key: path,
+        key,
         ...(token === '' ? {} : { token }),
       })
       expect(`${response.status} ${response.text}`).toMatch(/^20[01] /)
@@ -58,6 +66,12 @@ test('an erased e-mail remains in no file', async () => {
       lines,
     })
     await send('POST', `/api/admin/orders/${String(exchange['id'])}/shipments`, api.admin, { reference: 'a' })
+    const other = { lines: [{ sku: 'LAMP', quantity: 1 }], contact: { email: 'eve@example.test' } }
+    for (let count = 0; count < batchLengthMin; count += 1)
+      await send('POST', '/api/admin/orders', api.admin, other, `other-${count}`)
+    await until('the orders are indexed', () =>
+      nodes.every((node) => hasSearchKey(join(cluster.directory, node))),
+    )
     const has = (name: string): boolean => findAddress(cluster.directory).some((one) => one.startsWith(name))
     await until('every node has the address', () =>
       nodes.every((node) => has(`${node}/log.db`) && has(`${node}/shop.db`)),

@@ -32,7 +32,7 @@ const smallTables = new RegExp(
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
-  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|log_index|account|id)( DESC)? LIMIT (\?|1)/,
+  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|log_index|account|(last_)?id)( DESC)? LIMIT (\?|1)/,
   /(max|min)\((number|"index"|starts|id)\)/,
   // Reads the start of a partial index in which every row matches.
   /remote_image_uses (ON image = id )?WHERE (state = 'stored'|is_stale = 1) ORDER BY [\w, ]+ LIMIT \?$/,
@@ -63,7 +63,8 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   }
   shop.transaction(({ accounts }) => accounts.put({ ...account, isEmailVerified: true }))
   shop.orders.findGuestOrders(account.email, 1)
-  for (const query of [{}, { id: account.id }]) runReport(shop, customerReport, { ...query, limit: 1 })
+  for (const query of [{}, { q: 'a' }, { q: 'S-000001' }, { id: account.id }])
+    runReport(shop, customerReport, { ...query, limit: 1 })
   const filters: Partial<OrderPageQuery>[] = [
     {},
     { user },

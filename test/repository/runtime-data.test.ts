@@ -71,10 +71,13 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/search/text/languages.ts',
       'node/shop/search/text/measures.ts',
       'node/shop/catalog/normalize.ts',
-      'node/shop/orders/reads/order-search.ts',
-      'node/shop/audit/audit-table.ts',
+      'node/shop/audit/audit-report.ts',
       'node/shop/customers/customer-report.ts',
       'node/shop/redirects/redirects.ts',
+    ],
+    'only the primary folds the texts of a search, and the log carries them': [
+      'node/shop/audit/audit-rows.ts',
+      'node/shop/orders/search/order-texts.ts',
     ],
     'only ASCII letters are converted': [
       'node/process/backup/s3-credentials.ts',

@@ -2,13 +2,21 @@
 
 import { html, raw } from 'hono/html'
 import { tabs } from './admin-components.ts'
-import { table, type Cells } from './components.ts'
+import { notice, table, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { t, tHtml } from './i18n/admin.ts'
 import type { Html } from './layouts/layout.ts'
 
 type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
+
+/** Renders a notice for a page of results that was read while its index is being built. */
+export function indexingNotice({ isIndexing }: { readonly isIndexing?: true | undefined }): Html | '' {
+  if (isIndexing === undefined) return ''
+  return notice(
+    t('The search index is being built. Meanwhile, a search is slow, and may find more on its next page.'),
+  )
+}
 
 /** Renders the input `q` of a list's filter form. */
 export function searchInput(

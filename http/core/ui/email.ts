@@ -1,14 +1,6 @@
 /** E-mail addresses on pages. */
 
-import { domainToUnicode } from 'node:url'
-
-/**
- * Returns a stored address as its owner writes it, such as `max@möbel.example` for
- * `max@xn--mbel-5qa.example`.
- */
-export function formatEmail(email: string): string {
-  return email.replace(/(?<=@)(?:[\w-]+\.)*xn--[\w.-]+$/i, (domain) => domainToUnicode(domain) || domain)
-}
+export { toUnicodeEmail as formatEmail } from '../../../node/util/email.ts'
 
 /**
  * Returns the `mailto:` URL of an address. Unescaped, a `?` in the address would add headers to the mail (RFC

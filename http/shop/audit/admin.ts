@@ -8,7 +8,14 @@ import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { adminPage, nonEmptyQuery } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
-import { dateRange, listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
+import {
+  indexingNotice,
+  dateRange,
+  listTable,
+  pageHead,
+  searchForm,
+  searchInput,
+} from '../../core/ui/admin-lists.ts'
 import { itemList, nextPageLink, select } from '../../core/ui/components.ts'
 import { type Choice, disclosure } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -73,7 +80,7 @@ function toRow(shop: AppContext, entry: AuditEntry) {
 export const auditPages = [
   adminPage('audit:read').get(path, async ({ shop, context }) => {
     const { cursor, ...filter } = nonEmptyQuery(context)
-    const { items, next } = await listEntries(
+    const { items, next, isIndexing } = await listEntries(
       shop,
       checkQuery({ ...filter, ...(cursor && { cursor }) }, auditQuery),
     )
@@ -91,6 +98,7 @@ export const auditPages = [
       next === null ? t('No changes recorded.') : t('Nothing so far. The next page searches older entries.')
     const title = t('Audit log')
     const body = html`${pageHead(title)} ${searchForm(path, title, controls)}
+    ${indexingNotice({ isIndexing })}
     ${listTable('list audit', [t('Changed by'), t('Subject of the change'), t('noun|Change')], rows, empty)}
     ${nextPageLink(path, filter, next)}`
     return { title, body }

@@ -60,6 +60,9 @@ export const auditRoutes = [
     query: auditQuery,
     responses: { 200: createListSchema(entryResponse) },
     problems: ['no-primary'],
-    handler: ({ shop, query }) => listEntries(shop, query),
+    handler: async ({ shop, query }) => {
+      const { items, next } = await listEntries(shop, query)
+      return { items, next }
+    },
   }),
 ]

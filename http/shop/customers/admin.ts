@@ -11,7 +11,7 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/adm
 import { checkQuery } from '../../core/routes/input.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
-import { listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
+import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
 import { factList, hidden, nextPageLink } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section } from '../../core/ui/forms/fields.ts'
@@ -58,7 +58,7 @@ function customerCells(shop: AppContext, customer: Customer): (Html | string)[] 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const query = checkQuery(nonEmptyQuery(context), customersQuery)
   const { q } = query
-  const { items, next } = await shop.node.customers.list(omitUndefined(query))
+  const { items, next, isIndexing } = await shop.node.customers.list(omitUndefined(query))
   const title = t('Customers')
   const search = searchInput(q, { placeholder: t('Name, email or address'), lengthMax: queryTextLengthMax })
   const none =
@@ -66,6 +66,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const empty = next === null ? none : t('Nothing so far. The next page searches older entries.')
   const rows = items.map((customer) => customerCells(shop, customer))
   const body = html`${pageHead(title)} ${searchForm(listPath, title, search)}
+  ${indexingNotice({ isIndexing })}
   ${listTable('list amounts customers', [t('Customer'), t('Orders'), t('Amount spent')], rows, empty)}
   ${nextPageLink(listPath, { q }, next)}`
   return { title, body }

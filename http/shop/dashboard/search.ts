@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
-import { listTable } from '../../core/ui/admin-lists.ts'
+import { indexingNotice, listTable } from '../../core/ui/admin-lists.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -56,7 +56,8 @@ async function ordersSection({ shop }: AdminVisit, q: string): Promise<Html> {
   const orders = await shop.node.orders.list({ q, limit: resultsShownMax })
   const rows = orders.items.map((order) => orderCells(shop, order))
   const more = orders.next === null ? null : t('View all orders')
-  return resultsSection(t('Orders'), rows, resultsHref('/admin/orders', q, orders), more)
+  const section = resultsSection(t('Orders'), rows, resultsHref('/admin/orders', q, orders), more)
+  return html`${indexingNotice(orders)}${section}`
 }
 
 /** Does not wait for a search index that is being built, so that the orders appear at once. */

@@ -24,6 +24,11 @@ export const auditQuerySchema = z.object({
 export type AuditQuery = z.infer<typeof auditQuerySchema>
 
 /** A page of entries. A long search may return a short page that still has a `next`. */
-export const auditPageSchema = z.object({ items: z.array(auditEntrySchema), next: text().nullable() })
+export const auditPageSchema = z.object({
+  items: z.array(auditEntrySchema),
+  next: text().nullable(),
+  /** Set while the index is being built. */
+  isIndexing: z.literal(true).optional(),
+})
 /** A page of the audit log. */
 export type AuditPage = z.infer<typeof auditPageSchema>

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { startBatchJob } from '../../core/log/batch-job.ts'
 import type { Command } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '../../core/module.ts'
@@ -6,11 +7,11 @@ import type { Core } from '../../core/wiring.ts'
 import type { Actor } from '../../util/actor.ts'
 import { fieldChangeSchema, type FieldChange } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
-import { AuditTable, pageSizeBytesMax } from './audit-table.ts'
+import { auditReport } from './audit-report.ts'
+import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
 
-/** A search ends after this many slices, so that a request takes at most a few seconds. */
-const slicesMax = 200
+type AuditRows = { readonly audit: AuditTable }
 
 const pageQuery = query('audit-log', { level: 1, request: auditQuerySchema, response: auditPageSchema })
 /** Records an action that changes nothing else. */
@@ -29,31 +30,44 @@ const recordAction = command('audit.record', {
     () => [{ action, subject, changes }],
 })
 
+/** Summarizes the next range of entries. */
+const indexEntries = command('audit.index', {
+  level: 1,
+  body: z.object({}),
+  // A restored shop indexes what its backup lacks.
+  isHousekeeping: () => true,
+  // A repeat only adds the next range, so no result is stored.
+  derive: () => null,
+  apply: ({ audit }: AuditRows) => {
+    audit.addRange()
+    return succeeded(null)
+  },
+})
+
 /** Reads the audit log, and records actions that have no command of their own. */
 class AuditService {
-  readonly #log: Core['log']
+  readonly #core: Core<AuditRows>
 
-  constructor({ log, stores }: Core<{ readonly audit: AuditTable }>) {
-    this.#log = log
-    log.handleQuery(pageQuery, (request) => stores.shop.audit.page(request))
+  constructor(core: Core<AuditRows>) {
+    this.#core = core
+    core.log.handleQuery(pageQuery, (request) => core.reports.run(auditReport, request))
+  }
+
+  start(): void {
+    const { log, stores } = this.#core
+    startBatchJob(this.#core, {
+      isDue: () => stores.shop.audit.isRangeDue(),
+      runBatch: () => log.submit(indexEntries, {}),
+      failureMessage: 'failed to index the audit log; retrying',
+    })
   }
 
   /**
    * Returns a page of entries, newest first.
-   * @throws `invalid-request` for a cursor of another list, `no-primary`
+   * @throws `invalid-request` for a cursor of another list, `no-primary`, `overloaded`
    */
-  async list({ limit, cursor, ...filter }: AuditQuery): Promise<AuditPage> {
-    const page: AuditPage = { items: [], next: cursor ?? null }
-    let length = 0
-    for (let slice = 0; slice < slicesMax && length < pageSizeBytesMax; slice += 1) {
-      const request = { ...filter, limit: limit - page.items.length, cursor: page.next ?? undefined }
-      const { items, next } = await this.#log.query(pageQuery, request)
-      page.items.push(...items)
-      page.next = next
-      length += JSON.stringify(items).length
-      if (next === null || page.items.length === limit) break
-    }
-    return page
+  async list(request: AuditQuery): Promise<AuditPage> {
+    return await this.#core.log.query(pageQuery, request, { isReport: true })
   }
 
   /**
@@ -61,7 +75,7 @@ class AuditService {
    * @throws `no-primary`, `outcome-unknown`
    */
   async record(action: string, subject = '', changes: FieldChange[] = []): Promise<void> {
-    await this.#log.submit(recordAction, { action, subject, changes })
+    await this.#core.log.submit(recordAction, { action, subject, changes })
   }
 }
 
@@ -73,13 +87,27 @@ function findActor({ actor }: Command, author: string | undefined): Actor | unde
 /** The audit log. The log entry that makes a change also records it. */
 export const auditModule = defineModule({
   name: 'audit',
-  tables: { audit_log: 'voters' },
-  migrations: { shop: ['CREATE TABLE audit_log (id INTEGER PRIMARY KEY, json TEXT NOT NULL);'] },
+  tables: { audit_log: 'voters', audit_ranges: 'voters' },
+  migrations: {
+    shop: [
+      'CREATE TABLE audit_log (id INTEGER PRIMARY KEY, json TEXT NOT NULL);',
+      {
+        additive: `CREATE TABLE audit_ranges (
+          last_id INTEGER PRIMARY KEY, first_id INTEGER NOT NULL,
+          earliest_at TEXT NOT NULL, latest_at TEXT NOT NULL, nouns TEXT NOT NULL, words TEXT
+        );`,
+      },
+    ],
+  },
+  // A recovery gives the orders in the latest entries new numbers.
+  triggers: [
+    { after: 'UPDATE OF json ON audit_log', run: 'DELETE FROM audit_ranges WHERE last_id >= old.id' },
+  ],
   rows: ({ connection }, { application: { commands } }) => ({
     audit: new AuditTable(connection),
     commandDefinitions: commands,
   }),
-  commands: [recordAction],
+  commands: [recordAction, indexEntries],
   observe(rows, applied) {
     const body = applied.body as never
     const definition = rows.commandDefinitions.get(applied.body)

@@ -9,8 +9,9 @@ import type { Address } from '../../util/postal-address.ts'
 import { isTrusted, type AccountRecord } from '../accounts/account.ts'
 import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { contactEmail, owner } from '../orders/reads/order-pages.ts'
-import { createSearch } from '../orders/reads/order-search.ts'
+import { contactEmail } from '../orders/reads/contact-email.ts'
+import { owner } from '../orders/reads/order-pages.ts'
+import { OrderSearch, type Slice as OrderSlice } from '../orders/search/order-search.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
   examinedOrdersMax,
@@ -20,8 +21,10 @@ import {
   type Note,
 } from './customer.ts'
 
-/** The contacts or accounts that one step examines (about 20 ms). */
-export const sliceLength = 5_000
+/** The accounts that one step examines (at most about 20 ms). */
+const accountsPerStep = 5_000
+/** The contacts that one step of a list without a search examines. */
+const contactsPerStep = 1_000
 const addressesMax = 10
 const shownNotesMax = 200
 /** Notes are looked for at this many of a customer's latest orders. */
@@ -144,7 +147,11 @@ function findCustomer(reader: Reader, id: string): Customer | null {
  */
 type Position = { readonly key: number; readonly id: string }
 type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
-type Matches = (contact: string | null) => boolean
+
+/** Returns the test of a stored contact. Without a search, every contact passes. */
+function createTest(search: OrderSearch | null): (contact: string) => boolean {
+  return (contact) => search?.matchesContact(JSON.parse(contact) as Contact) ?? true
+}
 
 /**
  * Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too.
@@ -155,44 +162,57 @@ function hasNoLaterMatch(email: string, after: string): string {
     WHERE accepts(later.contact))`
 }
 
+/** Returns the next orders below a log index whose contact matches. */
+function findOrders(reader: Reader, before: number, search: OrderSearch | null): OrderSlice {
+  if (search === null) {
+    const sql = 'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
+    const found = reader.numbers(sql, before, contactsPerStep)
+    return { found, end: found[contactsPerStep - 1] ?? null }
+  }
+  if (search.named === null) return search.scan('contact', before, false)
+  const named = search.named.filter((index) => index < before)
+  return { found: search.select('contact', named), end: null }
+}
+
 /** Finds the latest matching contact of each address. So another's later order hides no customer. */
-function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit: number): Slice {
-  const lastSql =
-    'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT 1 OFFSET ?'
-  const [last = 0] = reader.numbers(lastSql, key, sliceLength - 1)
-  const sql = `SELECT log_index FROM order_contacts own
-    WHERE log_index < ? AND log_index >= ? AND accepts(contact)
+function scanContacts(reader: Reader, { key }: Position, search: OrderSearch | null, limit: number): Slice {
+  const orders = findOrders(reader, key, search)
+  const sql = `SELECT log_index FROM order_contacts own WHERE log_index IN (SELECT value FROM json_each(?))
     AND ${contactEmail} IS NOT NULL AND ${hasNoLaterMatch(`own.contact ->> '$.email'`, 'own.log_index')}
     ORDER BY log_index DESC LIMIT ?`
   const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
   const found = reader
-    .filter(matches, sql, key, last, limit)
+    .filter(createTest(search), sql, JSON.stringify(orders.found), limit)
     .map((index) => ({ key: index, id: '', ...reader.one<{ email: string }>(emailSql, index)! }))
-  return { found, end: { key: found.length === limit ? found.at(-1)!.key : last, id: '' } }
+  return { found, end: { key: found[limit - 1]?.key ?? orders.end ?? 0, id: '' } }
 }
 
 /** Finds the accounts whose address has no order that matches. */
-function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches): Slice {
-  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name FROM accounts WHERE id > ?
-    ORDER BY id LIMIT ?`
-  const rows = reader.all<{ id: string; email: string; name: string | null }>(sql, after, sliceLength)
+function scanAccounts(reader: Reader, { id: after }: Position, search: OrderSearch | null): Slice {
+  if (search?.named) return { found: [], end: null }
+  const lastSql = 'SELECT id FROM accounts WHERE id > ? ORDER BY id LIMIT 1 OFFSET ?'
+  const last = reader.one<{ id: string }>(lastSql, after, accountsPerStep - 1)?.id
+  // Folding only changes the case of ASCII text, so LIKE rules out most accounts.
+  const sql = `SELECT id, json ->> 'email' AS email, ifnull(json ->> 'name', '') AS name FROM accounts
+    WHERE id > ? AND id <= ?
+    AND (json LIKE ? OR length(json) != octet_length(json) OR instr(email_key, 'xn--')) ORDER BY id`
+  const pattern = `%${search?.longestWord ?? ''}%`
   const orderSql = `SELECT 1 WHERE ${hasNoLaterMatch('?', '0')}`
-  const found = rows.filter(
-    ({ email, name }) =>
-      matches(JSON.stringify({ email, name })) && reader.filter(matches, orderSql, email).length > 0,
-  )
+  const found = reader
+    .all<{ id: string; email: string; name: string }>(sql, after, last ?? '~', pattern)
+    .filter(({ email, name }) => search?.matchesContact({ email, name }) ?? true)
+    .filter(({ email }) => reader.filter(createTest(search), orderSql, email).length > 0)
   return {
     found: found.map(({ id, email }) => ({ key: 0, id, email })),
-    end: rows.length === sliceLength ? { key: 0, id: rows.at(-1)!.id } : null,
+    end: last === undefined ? null : { key: 0, id: last },
   }
 }
 
-function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Steps<CustomerPage> {
-  if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
-  const named = q?.includes('@') ? readCustomer(reader, toStoredEmail(q), false) : null
-  if (named !== null) return { items: [named], next: null }
-  const search = q === undefined ? null : createSearch(reader, q)
-  const matches: Matches = (contact) => contact !== null && (search?.byCustomer(contact, '', '') ?? true)
+function* readMatches(
+  reader: Reader,
+  { limit, cursor }: CustomerQuery,
+  search: OrderSearch | null,
+): Steps<CustomerPage> {
   const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
   let position: Position | null =
     cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)
@@ -200,8 +220,8 @@ function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Ste
   do {
     const { found, end }: Slice =
       position.key > 0
-        ? scanContacts(reader, position, matches, limit + 1)
-        : scanAccounts(reader, position, matches)
+        ? scanContacts(reader, position, search, limit + 1)
+        : scanAccounts(reader, position, search)
     for (const { email, ...place } of found) {
       const customer = readCustomer(reader, email, false)
       if (customer !== null && items.length === limit)
@@ -214,6 +234,16 @@ function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Ste
     position = end
   } while (position !== null && !(yield))
   return { items, next: position && encodeCursor(cursorList, position) }
+}
+
+function* readPage(reader: Reader, query: CustomerQuery): Steps<CustomerPage> {
+  const { id, q } = query
+  if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
+  const named = q?.includes('@') ? readCustomer(reader, toStoredEmail(q), false) : null
+  if (named !== null) return { items: [named], next: null }
+  const search = q === undefined ? null : new OrderSearch(reader, q)
+  const page = yield* readMatches(reader, query, search)
+  return search?.isIndexing ? { ...page, isIndexing: true } : page
 }
 
 /** Reads a page of customers, or one customer with all addresses and notes. */

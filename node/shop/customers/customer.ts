@@ -71,7 +71,12 @@ export const customerQuerySchema = z.object({
 export type CustomerQuery = z.infer<typeof customerQuerySchema>
 
 /** A page of customers. A long search may return a short page that still has a `next`. */
-export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
+export const customerPageSchema = z.object({
+  items: z.array(customerSchema),
+  next: text().nullable(),
+  /** Set for a search while its index is being built. */
+  isIndexing: z.literal(true).optional(),
+})
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
 

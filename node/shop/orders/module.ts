@@ -18,6 +18,8 @@ import { OutboxTable } from './placing/outbox-table.ts'
 import { watchOutbox } from './placing/troubles.ts'
 import { UnpaidTable } from './placing/unpaid-table.ts'
 import { ReviewService } from './review/review.ts'
+import { indexOrders } from './search/indexing.ts'
+import { invoicedTrigger } from './search/order-index.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -28,6 +30,9 @@ export const ordersModule = defineModule({
     order_contacts: 'voters',
     order_hours: 'voters',
     order_balances: 'voters',
+    order_texts: 'voters',
+    order_keys: 'voters',
+    uninvoiced_orders: 'voters',
     sold: 'voters',
     payment_deadlines: 'voters',
     unpaid_orders: 'voters',
@@ -129,6 +134,17 @@ export const ordersModule = defineModule({
       ALTER TABLE order_hours DROP COLUMN refund_due;
       ALTER TABLE order_hours DROP COLUMN refund_due_amount;`,
       `DROP TRIGGER discount_uses_erased;`,
+      {
+        additive: `CREATE TABLE order_texts (
+          log_index INTEGER PRIMARY KEY, contact TEXT NOT NULL, details TEXT NOT NULL, goods TEXT NOT NULL
+        );
+        CREATE TABLE order_keys (
+          log_index INTEGER NOT NULL, word TEXT NOT NULL, is_mention INTEGER NOT NULL,
+          PRIMARY KEY (log_index, word)
+        ) WITHOUT ROWID;
+        CREATE INDEX order_keys_by_word ON order_keys (word, is_mention);
+        CREATE TABLE uninvoiced_orders (log_index INTEGER PRIMARY KEY);`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (
@@ -148,6 +164,7 @@ export const ordersModule = defineModule({
       run: `DELETE FROM discount_uses
         WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
     },
+    invoicedTrigger,
   ],
   rows: ({ connection, meta }, { timelines, events }) => ({
     orders: new OrderTable(connection, meta, timelines, events.createAppender(orderEventTypes)),
@@ -157,7 +174,7 @@ export const ordersModule = defineModule({
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
-  commands: orderCommands,
+  commands: [...orderCommands, indexOrders],
   events: {
     types: orderEventTypes,
     payload: {

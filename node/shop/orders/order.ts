@@ -399,8 +399,8 @@ export type PlaceOrderResult = { order: OrderRecord; cart?: CartView | undefined
 
 /** The result of reading an order. `stale` means that no quorum confirmed it. */
 export type OrderReadResult = { order: OrderRecord; stale: boolean }
-/** A page of orders as one voter stores them. `next` is the cursor of the next page. */
-export type CommittedPage = { items: OrderRecord[]; next: string | null }
+/** A page of orders as one voter stores them. `isIndexing` marks a search whose index is being built. */
+export type CommittedPage = { items: OrderRecord[]; next: string | null; isIndexing?: true | undefined }
 /** A page of orders. `stale` means that no quorum confirmed the read. */
 export type OrderPage = CommittedPage & { stale: boolean }
 

@@ -28,9 +28,11 @@ import {
 } from './order.ts'
 import type { OutboxTable } from './placing/outbox-table.ts'
 import type { UnpaidTable } from './placing/unpaid-table.ts'
+import { contactEmail } from './reads/contact-email.ts'
 import { addToHour } from './reads/order-hours.ts'
-import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './reads/order-pages.ts'
+import { hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './reads/order-pages.ts'
 import { ReviewTable } from './review/review-table.ts'
+import { OrderIndex } from './search/order-index.ts'
 
 /**
  * The events about an order. Their subject is its id, and their subject version is its revision: the length
@@ -115,6 +117,7 @@ const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 /** Tables `orders`, `order_contacts`, `sold`, `order_hours` and `order_balances`. */
 export class OrderTable {
   readonly review: ReviewTable
+  readonly index: OrderIndex
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #meta: Meta
@@ -128,6 +131,7 @@ export class OrderTable {
     appendEvent: AppendEvent<typeof orderEventTypes>,
   ) {
     this.review = new ReviewTable(connection, meta)
+    this.index = new OrderIndex(connection)
     this.#connection = connection
     this.#appendEvent = appendEvent
     this.#meta = meta
@@ -222,6 +226,7 @@ export class OrderTable {
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET tracking = excluded.tracking`
     this.#connection.run(sql, tracking === undefined ? null : JSON.stringify(tracking), id)
+    this.index.refresh(id)
   }
 
   setContact({ id, contact }: OrderRecord): void {
@@ -229,6 +234,7 @@ export class OrderTable {
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET contact = excluded.contact`
     this.#connection.run(sql, JSON.stringify(contact), id)
+    this.index.refresh(id)
   }
 
   /** Makes sure that an order has the row for its personal data, by which an erasure finds it. */
@@ -266,6 +272,7 @@ export class OrderTable {
     const sql =
       'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
     this.#connection.run(sql, order.status, index, json, order.id)
+    this.index.refresh(order.id)
     this.#newest.invalidate()
   }
 
@@ -279,11 +286,13 @@ export class OrderTable {
 
   erasePersonalData(id: OrderId): void {
     this.#connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
+    this.index.refresh(id)
   }
 
   /** Marks an open order for erasure of its personal data when it closes. */
   markErasurePending(id: OrderId): void {
     this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+    this.index.refresh(id)
   }
 
   /** Returns some of the orders with an e-mail address that belong to no account, and are not erased. */

@@ -67,6 +67,7 @@ import { trimRefusedIntent } from './placing/refusals.ts'
 import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex } from './placing/sold-out.ts'
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
+import { startIndexing } from './search/indexing.ts'
 
 /**
  * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate
@@ -121,6 +122,7 @@ export class OrderService {
     this.#outbox.start()
     expireUnpaidOrders(this.#context)
     issueHeldInvoices(this.#context)
+    startIndexing(this.#context)
   }
 
   stop(): void {

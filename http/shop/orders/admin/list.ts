@@ -12,7 +12,14 @@ import { checkQuery } from '../../../core/routes/input.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { relativeTime, tabs } from '../../../core/ui/admin-components.ts'
-import { searchInput, searchForm, dateRange, emptyState, pageHead } from '../../../core/ui/admin-lists.ts'
+import {
+  indexingNotice,
+  searchInput,
+  searchForm,
+  dateRange,
+  emptyState,
+  pageHead,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, select } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -299,7 +306,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
           <a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a>
         </p>`
   const body = html`${pageHead(t('Orders'), headActions(staff, filter))} ${doneNotices(context.req.query())}
-  ${staleNotice(found)} ${tabsHtml(filter, counts)} ${filterForm(filter)}
+  ${staleNotice(found)} ${indexingNotice(found)} ${tabsHtml(filter, counts)} ${filterForm(filter)}
   ${everywhere === null ? '' : html`<p><a href="${everywhere}">${t('Search all orders')}</a></p>`}
   ${userFilter} ${listHtml(visit, found, filter)}
   ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`

@@ -1,4 +1,4 @@
-import type { CancelTimer, Clock } from '../../../util/clock.ts'
+import type { Clock } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { overloaded, withTimeout, yieldToEventLoop } from '../../../util/timing.ts'
 import { reportTimeoutMs } from '../../log/limits.ts'
@@ -12,8 +12,6 @@ export const reportsMax = 16
  * row depends on the disk, the load and the other reports.
  */
 export const overdueMs = reportTimeoutMs / 2
-/** How long the thread outlives the last report. */
-export const idleMs = 10_000
 
 type Options = {
   readonly clock: Clock
@@ -29,7 +27,6 @@ export class ReportRunner {
   #lastId = 0
   #running = 0
   #replacements = 0
-  #cancelRelease: CancelTimer = () => undefined
 
   constructor(options: Options) {
     this.#options = options
@@ -68,7 +65,6 @@ export class ReportRunner {
       return await shop.reportSteps.step(id, report, request, clock.monotonicMs() >= overdueAtMs)
     }
     this.#running += 1
-    this.#cancelRelease()
     try {
       for (;;) {
         const step = await shop.exclusively(runStep)
@@ -78,7 +74,6 @@ export class ReportRunner {
     } finally {
       shop.reportSteps.end(id)
       this.#running -= 1
-      if (this.#running === 0) this.#cancelRelease = clock.timer(idleMs, () => shop.reportSteps.release())
     }
   }
 }

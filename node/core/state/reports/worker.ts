@@ -12,6 +12,9 @@ import { serve } from '../../thread.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
+/** Opening the file parses its whole schema, so the steps that begin within this time share one opening. */
+const sharedOpeningMs = 15
+
 const file = workerData as string
 const runs = new Map<number, Steps<unknown>>()
 let connection: Connection | null = null
@@ -31,7 +34,12 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
   database.exec('PRAGMA temp_store = MEMORY; BEGIN')
   connection?.replace(database)
   const reader = (connection ??= new Connection(file, database))
-  return runs.getOrInsertComputed(id, () => report.read(reader, request)).next(isOverdue)
+  const steps = runs.getOrInsertComputed(id, () => report.read(reader, request))
+  const endMs = performance.now() + sharedOpeningMs
+  for (;;) {
+    const step = steps.next(isOverdue)
+    if (step.done === true || performance.now() >= endMs) return step
+  }
 }
 
 function handleFailure(thrown: unknown): StepResponse {

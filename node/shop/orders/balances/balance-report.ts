@@ -1,6 +1,7 @@
 import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
 import { sumCredits } from '../ledger/ledger.ts'
 import type { HistoryEntry } from '../order.ts'
+import { indexedThrough } from '../search/order-texts.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 
@@ -10,11 +11,12 @@ const namedOrdersMax = 10
 const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
-/** Most orders have an invoice as their latest document, which spares reading their JSON. */
+/** Only the orders in `uninvoiced_orders`, and those that are not indexed yet, are read. */
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total,
     iif(instr(json, '"credit":'), json -> '$.history', '[]') AS history
   FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
+    WHEN log_index <= ${indexedThrough} AND log_index NOT IN uninvoiced_orders THEN 0
     WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id
       ORDER BY id DESC LIMIT 1) THEN 0
     ELSE status IN ('paid', 'shipped') AND json ->> 'total' > 0

@@ -14,14 +14,13 @@ import { sum } from '../../quotes/rounding.ts'
 import { parseOrderNumber } from '../order-number.ts'
 import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '../order.ts'
 import { paymentMethodSchema } from '../payment-methods.ts'
-import { createSearch, type Search } from './order-search.ts'
+import { OrderSearch, type Slice } from '../search/order-search.ts'
+import { contactEmail } from './contact-email.ts'
 
 /**
  * The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms).
  */
 export const sliceLengths = { first: 1_000, later: 10_000 }
-/** A page of a search ends after this many slices of whole orders, about half a second. */
-export const searchSlicesMax = 6
 /** Marks a cursor that is within the pass `customer`. */
 const customerPrefix = 'c_'
 /**
@@ -47,10 +46,6 @@ const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(statu
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL
   OR json ->> 'payment' IS NOT NULL)`
 
-/** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
-export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''
-  AND lower(contact ->> '$.email')`
-
 /** The account to which an order's guest has logged in, or else its user. */
 export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
 /** Matches the orders of guests, and of accounts that a password reset has replaced. */
@@ -68,7 +63,8 @@ export type OrderRow = {
 
 type Filter = {
   readonly table?: 'order_contacts'
-  readonly index: string
+  /** Null for the primary key. */
+  readonly index: string | null
   /**
    * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists
    * orders in log order.
@@ -81,20 +77,18 @@ type Filter = {
   /** Another index, which has the rest of the matches. */
   readonly other?: Filter
 }
-/** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
-type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
+type Query = OrderPageQuery & { readonly timeline: Timeline | null }
 /**
  * A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the
  * rest.
  */
 type Pass = 'customer' | 'rest'
 type Position = { pass: Pass; cursor: string | undefined }
-type Conditions = { readonly filters: readonly Filter[]; readonly search: Search | null }
+type Conditions = { readonly filters: readonly Filter[]; readonly search: OrderSearch | null }
 type Scan = {
   readonly limit: number
   readonly after?: Value | undefined
   readonly oldest?: boolean
-  readonly pass?: Pass
 }
 type FilterQuery = Pick<
   OrderPageQuery,
@@ -199,6 +193,12 @@ function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: 
   return { ...own, other, check, values: [user, ...other.values] }
 }
 
+function toListFilter(keys: readonly LogIndex[]): Filter {
+  // The plus keeps SQLite from walking this list, instead of the candidates in their order.
+  const check = '+orders.log_index IN (SELECT value FROM json_each(?))'
+  return { index: null, expression: 'log_index', keys, check, values: [JSON.stringify(keys)] }
+}
+
 /** Returns the filters of a query that have an index. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   const { number, user, email, open, hasProvider = false, payment, status } = query
@@ -227,14 +227,13 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
     ? 'log_index > ? ORDER BY log_index LIMIT ?'
     : 'log_index < ? ORDER BY log_index DESC LIMIT ?'
   const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
-  if (filter === undefined && scan.pass === 'customer')
-    return reader.numbers(`SELECT log_index FROM order_contacts WHERE ${range}`, start, limit)
   if (filter === undefined)
     return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
   const found = [filter, filter.other ?? []]
     .flat()
     .flatMap(({ table = 'orders', index, expression, keys }) => {
-      const sql = `SELECT log_index FROM ${table} INDEXED BY ${index} WHERE ${expression} = ? AND ${range}`
+      const access = index === null ? 'NOT INDEXED' : `INDEXED BY ${index}`
+      const sql = `SELECT log_index FROM ${table} ${access} WHERE ${expression} = ? AND ${range}`
       return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
     })
   return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
@@ -294,21 +293,26 @@ function listName(query: Query): string {
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
+/** Returns the log index after which a list in log order continues. */
+function decodeLogIndex(query: Query): LogIndex {
+  if (query.cursor !== undefined) return Number(decodeCursor(listName(query), 'number', query.cursor).key)
+  return query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER
+}
+
 /**
  * Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match.
  */
-function findCandidates(reader: Reader, filters: readonly Filter[], query: Query, pass: Pass): LogIndex[] {
+function findCandidates(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
   const { limit } = query
   if (isByTime(query)) return scanByTime(reader, filters, query)
-  const after =
-    query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
+  const after = decodeLogIndex(query)
   const { oldest = false } = query
   // Each filter's index contains all matches, so scan each and use the most selective: the one whose `limit`
   // entries cover the longest range of the log.
   const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
   let best: LogIndex[] | null = null
   for (const filter of filters.length === 0 ? [undefined] : filters) {
-    const scan = scanByLogIndex(reader, filter, { limit, after, oldest, pass })
+    const scan = scanByLogIndex(reader, filter, { limit, after, oldest })
     if (scan.length < limit) return scan
     if (best === null || reach(scan) > reach(best)) best = scan
   }
@@ -326,31 +330,25 @@ function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null)
   return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
 }
 
-/**
- * Returns the first `limit` of the given orders that pass the filters, and the search's test for this pass.
- */
+/** Returns the next orders of a list that match the search in this pass. Some may not pass the filters. */
+function readSlice(reader: Reader, { filters, search }: Conditions, query: Query, pass: Pass): Slice {
+  if (search !== null && filters.length === 0 && !isByTime(query))
+    return search.scan(pass, decodeLogIndex(query), query.oldest === true)
+  const candidates = findCandidates(reader, filters, query)
+  return { found: search?.select(pass, candidates) ?? candidates, end: candidates[query.limit - 1] ?? null }
+}
+
+/** Returns the first `limit` of the given orders that pass the filters. */
 function selectMatches(
   reader: Reader,
-  { filters, search }: Conditions,
+  filters: readonly Filter[],
   candidates: readonly LogIndex[],
-  { pass, limit }: { readonly pass: Pass; readonly limit: number },
+  limit: number,
 ): LogIndex[] {
   const checks = [isListed, ...filters.map(({ check }) => check)].join(' AND ')
-  const bound = [JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit]
-  const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
-  if (search === null)
-    return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
-  // The values of the shopper's metadata are searched as part of the note.
-  const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
-    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))),
-    ifnull(tracking, '')`
-  const sql =
-    pass === 'customer'
-      ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
-        WHERE accepts(${details}) AND ${checks} LIMIT ?`
-      : `${select} CROSS JOIN orders USING (log_index) LEFT JOIN order_contacts USING (log_index)
-        WHERE ${checks} AND accepts(${details}, json) LIMIT ?`
-  return reader.filter(pass === 'customer' ? search.byCustomer : search.byRest, sql, ...bound)
+  const sql = `SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))
+    CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`
+  return reader.numbers(sql, JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit)
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
@@ -370,7 +368,7 @@ function findNumbered(reader: Reader, filters: readonly Filter[], query: Query):
   const sql = `SELECT log_index FROM orders INDEXED BY orders_by_number
     WHERE json_extract(json, '$.number') = ? AND ${createdAt} >= ? AND ${createdAt} < ?`
   const found = reader.numbers(sql, number, from, to)
-  return selectMatches(reader, { filters, search: null }, found, { pass: 'rest', limit: 1 })[0] ?? null
+  return selectMatches(reader, filters, found, 1)[0] ?? null
 }
 
 /** Returns the pass and the cursor within it at which a page begins. */
@@ -381,14 +379,14 @@ function findStart({ q, cursor }: Query): Position {
 }
 
 /**
- * Returns the next `query.limit` matching orders, or fewer if they are large, a search takes long, or the
- * report is overdue. It yields after each slice.
+ * Returns the next `query.limit` matching orders, or fewer if they are large or the report is overdue.
+ * It yields after each slice.
  *
  * @throws `invalid-request` for a cursor of another list.
  */
-function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
+function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
-  const search = query.q === undefined ? null : createSearch(reader, query.q)
+  if (search?.named) filters.unshift(toListFilter(search.named))
   // The order with that number comes first, because thousands of others may contain the same digits.
   const numbered = findNumbered(reader, filters, query)
   const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
@@ -398,12 +396,11 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
   let last: Parameters<typeof toNext> = [null, pass]
   let sizeBytes = 0
   for (let slices = 1; ; slices += 1) {
-    const limit = slices === 1 ? sliceLengths.first : sliceLengths.later
-    const candidates = findCandidates(reader, filters, { ...query, cursor, limit }, pass)
-    const others = candidates.filter((index) => index !== numbered)
+    const limit = slices === 1 || search?.isIndexing ? sliceLengths.first : sliceLengths.later
+    const { found, end } = readSlice(reader, { filters, search }, { ...query, cursor, limit }, pass)
+    const others = found.filter((index) => index !== numbered)
     // One more match than fits shows that there is a next page.
-    const wanted = { pass, limit: query.limit - items.length + 1 }
-    for (const index of selectMatches(reader, { filters, search }, others, wanted)) {
+    for (const index of selectMatches(reader, filters, others, query.limit - items.length + 1)) {
       if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
         return { items, next: toNext(...last) }
       const row = readRow(reader, index)
@@ -411,10 +408,7 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
       sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
       last = [index, pass]
     }
-    if (candidates.length === limit) {
-      const end = candidates.at(-1) ?? null
-      const isLong = search !== null && pass === 'rest' && slices >= searchSlicesMax
-      if (isLong || slices === query.slicesMax) return { items, next: toNext(end, pass) }
+    if (end !== null) {
       cursor = encodeCursorAfter(reader, query, end)
       if (yield) return { items, next: toNext(end, pass) }
     } else if (pass === 'rest') return { items, next: null }
@@ -422,12 +416,19 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
   }
 }
 
+function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
+  const search = query.q === undefined ? null : new OrderSearch(reader, query.q)
+  const page = yield* readMatches(reader, query, search)
+  return search?.isIndexing ? { ...page, isIndexing: true } : page
+}
+
 /** Reads a page of orders. */
 export const pageReport: Report<Query, CommittedPage> = { url: import.meta.url, read: readPage }
 
-/** Reads only the first slice of a page. */
+/** Reads only the first slice of a page, so it may have no orders and still have a `next`. */
 export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
-  return readPage(reader, { ...query, slicesMax: 1 }).next().value as CommittedPage
+  const steps = readPage(reader, query)
+  return (steps.next().value ?? steps.next(true).value) as CommittedPage
 }
 
 /** Counts the orders that match one filter, by its index alone. Call it only from a report. */

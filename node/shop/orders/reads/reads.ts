@@ -35,8 +35,6 @@ const staleTimeoutMs = 1_000
  * list.
  */
 const pendingTimeoutMs = 700
-/** After this time without a match, a search returns an empty page with a cursor. */
-const searchMs = 3_000
 /** For this long, any voter's copy of an order is good enough for its confirmation. */
 const newOrderMs = 10_000
 /** How long to wait for the nearest voter's copy, before a quorum is asked. */
@@ -50,7 +48,11 @@ const orderQuery = query('order', {
 const pageQuery = query('orders', {
   level: 1,
   request: orderPageQuerySchema,
-  response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
+  response: z.object({
+    items: z.array(orderRecordSchema),
+    next: text().nullable(),
+    isIndexing: z.literal(true).optional(),
+  }),
 })
 const summaryQuery = query('order-summary', {
   level: 1,
@@ -145,7 +147,7 @@ export class OrderReads {
     // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise
     // be listed twice: here as pending, and on a later page as committed.
     const first = page.next === null ? others : (await this.#stillPending(others)).orders
-    return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
+    return { ...page, items: [...first, ...page.items], stale: committed.stale }
   }
 
   #readOrder(id: OrderId, user?: UserId): Promise<{ value: OrderRecord | null; stale: boolean }> {
@@ -157,20 +159,9 @@ export class OrderReads {
 
   #readPage(query: OrderPageQuery): Promise<{ value: CommittedPage; stale: boolean }> {
     return this.#read(
-      (options) => this.#queryPage(query, options),
+      (options) => this.#context.log.query(pageQuery, query, { ...options, isReport: !isLookup(query) }),
       () => this.listLocal(query),
     )
-  }
-
-  /** Asks a voter for a page. It skips empty pages for up to `searchMs`. */
-  async #queryPage(query: OrderPageQuery, options: QueryOptions): Promise<CommittedPage> {
-    const { log, clock } = this.#context
-    const deadlineMs = clock.monotonicMs() + searchMs
-    const routed = { ...options, isReport: !isLookup(query) }
-    let page = await log.query(pageQuery, query, routed)
-    while (page.items.length === 0 && page.next !== null && clock.monotonicMs() < deadlineMs)
-      page = await log.query(pageQuery, { ...query, cursor: page.next }, routed)
-    return page
   }
 
   /** Returns the sales summary by a stale read from a voter. */
@@ -183,11 +174,11 @@ export class OrderReads {
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
     const { stores, reports } = this.#context
     const first = isLookup(query) ? stores.shop.orders.page(query) : null
-    const { items, next } =
+    const page =
       first !== null && (first.next === null || first.items.length === query.limit)
         ? first
         : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current() })
-    return { items: items.map((order) => this.#asOwned(order, query.user)), next }
+    return { ...page, items: page.items.map((order) => this.#asOwned(order, query.user)) }
   }
 
   #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {

@@ -7,6 +7,7 @@ import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
 import { beginReview } from '../../../../node/shop/orders/review/apply-review.ts'
 import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'
 import { configure, putCode, setStock } from '../../../fixtures/checkout.ts'
+import { readAuditPage } from '../../../fixtures/reports.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { memberJoin, orderId, user } from '../../../fixtures/stores.ts'
 import { AdminClient } from '../../admin-client.ts'
@@ -208,7 +209,7 @@ test('large entries are read in parts that fit into a response between nodes', a
   host.stores.shop.transaction(({ audit }) => {
     for (let count = 0; count < 200; count += 1) audit.append(entry)
   })
-  expect(Buffer.byteLength(JSON.stringify(host.stores.shop.audit.page({ limit: 200 })))).toBeLessThan(2e6)
+  expect(Buffer.byteLength(JSON.stringify(readAuditPage(host.stores.shop, { limit: 200 })))).toBeLessThan(2e6)
   let count = 0
   let cursor: string | undefined
   do {

@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '../../../../node/core/log/limits.ts'
-import { ReportRunner, idleMs, overdueMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
+import { ReportRunner, overdueMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
 import { SnapshotThreads } from '../../../../node/core/state/snapshots/thread.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { UnlinkedFileError, type StorageError } from '../../../../node/util/errors.ts'
@@ -36,15 +36,14 @@ function setUp() {
   return { stores, connection, failures, time, fire, run, endless, put }
 }
 
-test('a report sees every earlier commit, cannot write, and its thread ends when idle', async () => {
-  const { run, put, fire, failures } = setUp()
+test('a report sees every earlier commit, cannot write, and finds the thread of the last one', async () => {
+  const { run, put, failures } = setUp()
   const { threadId } = await run()
   expect(threadId).not.toBe(0)
   put('a')
   expect(await run()).toEqual({ rows: [{ name: 'a' }], threadId })
   await expect(run('DELETE FROM records RETURNING id')).rejects.toThrow('READONLY')
-  fire(idleMs)
-  expect((await run()).threadId).toBeGreaterThan(threadId)
+  expect((await run()).threadId).toBe(threadId)
   expect(failures).toEqual([])
 })
 

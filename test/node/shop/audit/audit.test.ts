@@ -3,6 +3,7 @@ import { actingAs } from '../../../../http/core/auth/actor.ts'
 import { application } from '../../../../node/modules.ts'
 import { diffValues } from '../../../../node/util/audit.ts'
 import { putCode } from '../../../fixtures/checkout.ts'
+import { readAuditPage } from '../../../fixtures/reports.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const zoe = { kind: 'person', name: 'Zoë' }
@@ -13,7 +14,7 @@ test('each kind of command is audited, or is known not to come from staff', () =
   )
   const byNodes = new RegExp(
     String.raw`^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|` +
-      String.raw`restart\.|remote-images\.|\w+\.checkpoint)`,
+      String.raw`restart\.|remote-images\.|\w+\.(checkpoint|index))`,
   )
   const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/
   expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
@@ -51,7 +52,7 @@ test('a change at any node is recorded by its own log entry on every voter; a re
   })
   await cluster.run(actingAs(zoe, () => putCode(api, 'TEN', { usesMax: 5 })))
   const read = () =>
-    cluster.up.map(({ stores }) => stores.shop.audit.page({ type: 'discount', limit: 9 }).items)
+    cluster.up.map(({ stores }) => readAuditPage(stores.shop, { type: 'discount', limit: 9 }).items)
   await cluster.waitFor('all voters have applied it', () => read().every(({ length }) => length > 1))
   const changes = [{ field: 'usesMax', before: null, after: '5' }]
   const entries = [{ actor: zoe, action: 'discount.updated', changes }, { action: 'discount.created' }]

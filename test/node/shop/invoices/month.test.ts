@@ -10,7 +10,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { buyerContact, exportingSettings } from '../../../fixtures/invoices.ts'
-import { runReport } from '../../../fixtures/reports.ts'
+import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
   intentLine,
@@ -257,6 +257,24 @@ test('paid and shipped orders without an invoice are found, as are held and with
     withheldAfterRestore: 1,
   })
   expect(runReport(voter.shop, balanceReport, { ...always, from: '2026-02' }).uninvoiced.orders).toBe(0)
+})
+
+test('an indexed order lacks an invoice from its shipment until it gets one', () => {
+  const voter = createShop()
+  const ship = (order: OrderId) => voter.run({ kind: 'order.transition', order, to: 'shipped' })
+  const listUninvoiced = () =>
+    runReport(voter.shop, balanceReport, always).uninvoiced.first.map(({ id }) => id)
+  const early = place(voter, 'DE', { seller: null })
+  const late = place(voter, 'DE', { seller: null })
+  ship(early)
+  indexAllOrders(voter.shop)
+  expect(listUninvoiced()).toEqual([early])
+  ship(late)
+  expect(listUninvoiced()).toEqual([early, late])
+  voter.shop.transaction(({ pricing }) => pricing.putSettings(exportingSettings, voter.index))
+  voter.run({ kind: 'order.invoice', order: early, shopName: 'Souk' })
+  expect(listUninvoiced()).toEqual([late])
+  expect(voter.shop['connection'].all('SELECT 1 FROM uninvoiced_orders')).toHaveLength(1)
 })
 
 test('many open orders are each counted and listed once, and a canceled one that owes is a claim', () => {

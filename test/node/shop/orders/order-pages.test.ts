@@ -8,11 +8,12 @@ import { personOrdersReport, contactsPerStep } from '../../../../node/shop/erasu
 import { formatOrderNumber } from '../../../../node/shop/orders/order-number.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../../node/shop/orders/payment-methods.ts'
-import { pageReport, searchSlicesMax, sliceLengths } from '../../../../node/shop/orders/reads/order-pages.ts'
+import { pageReport, sliceLengths } from '../../../../node/shop/orders/reads/order-pages.ts'
 import { rankedOrdersMax } from '../../../../node/shop/orders/reads/order-summary.ts'
+import { scanLengths } from '../../../../node/shop/orders/search/order-search.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
-import { runReport, summarize } from '../../../fixtures/reports.ts'
+import { indexAllOrders, runReport, summarize } from '../../../fixtures/reports.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import {
   intentLine,
@@ -231,6 +232,7 @@ test('searches, counts and erasure reach the oldest of many orders', { tags: 'sc
     lines: [intentLine(number < 400 ? 'early' : 'late', 1, 1)],
     contact: { email: number === 2 || number === count ? 'Ada@x.test' : 'eve@x.test' },
   }))
+  indexAllOrders(shop)
   const filters: Filter[] = [
     {},
     { status: 'paid' },
@@ -262,22 +264,20 @@ test('searches, counts and erasure reach the oldest of many orders', { tags: 'sc
 })
 
 test(
-  'the first page of a search has the oldest customer, and later pages have the oldest product',
+  'the first page of a search has the oldest customer, and then the oldest product',
   { tags: 'scale' },
   () => {
     const { shop } = memoryStores()
-    const count = sliceLengths.first + (searchSlicesMax - 1) * sliceLengths.later + 10
+    const count = 2 * scanLengths.indexed + 10
     const all = insertOrders(shop, count, (number) => ({
       ...createOrder(number),
       lines: [{ ...intentLine('a', 1, 1), title: [2, count].includes(number) ? 'Rose tea' : 't' }],
       contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
     }))
-    const query = { q: 'rose', limit: 50, timeline: null }
-    const first = runReport(shop, pageReport, query)
-    expect(first.items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id])
-    const second = runReport(shop, pageReport, { ...query, cursor: first.next ?? '' })
-    expect(second.items.map(({ id }) => id)).toEqual([all[1]?.id])
-    expect(second.next).toBeNull()
+    indexAllOrders(shop)
+    const { items, next } = runReport(shop, pageReport, { q: 'rose', limit: 50, timeline: null })
+    expect(items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id, all[1]?.id])
+    expect(next).toBeNull()
   },
 )
 

@@ -2,12 +2,13 @@
 
 import { expect, test } from 'vitest'
 import type { Reader, Report } from '../../../../node/core/state/reports/report.ts'
-import { customerReport, sliceLength } from '../../../../node/shop/customers/customer-report.ts'
+import { customerReport } from '../../../../node/shop/customers/customer-report.ts'
 import { contactsPerStep, personOrdersReport } from '../../../../node/shop/erasure/person-orders.ts'
 import { balancePageReport } from '../../../../node/shop/orders/balances/balance-page-report.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { pageReport, sliceLengths } from '../../../../node/shop/orders/reads/order-pages.ts'
-import { runReport } from '../../../fixtures/reports.ts'
+import { scanLengths } from '../../../../node/shop/orders/search/order-search.ts'
+import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
 import { intentLine, memoryStores, orderId, user, type ShopDatabase } from '../../../fixtures/stores.ts'
 
 const count = sliceLengths.later + 500
@@ -40,6 +41,7 @@ function getShop(): ShopDatabase {
   shop.transaction(({ orders }) => {
     for (let number = 1; number <= count; number += 1) orders.insert(createOrder(number), number, [])
   })
+  indexAllOrders(shop)
   return (cached = shop)
 }
 
@@ -110,7 +112,12 @@ test('orders with filters and no search', () => {
 test('customers', () => {
   const { pages, testedRowsMax } = readOverdue(customerReport, (cursor) => ({ q: 'ada', limit: 50, cursor }))
   expect(pages.flatMap(({ items }) => items.map(({ id }) => id))).toEqual([orderId(count), orderId(1)])
-  expect(testedRowsMax).toBe(sliceLength)
+  expect(testedRowsMax).toBe(1)
+})
+
+test('a step of a search examines a bounded number of orders, also if SQLite can rule none out', () => {
+  const query = { q: 'x.test test zz', limit: 50, timeline: null }
+  expect(readOverdue(pageReport, (cursor) => ({ ...query, cursor })).testedRowsMax).toBe(scanLengths.indexed)
 })
 
 test('the orders of a person to erase', () => {

@@ -10,6 +10,7 @@ import { defineRecords } from '../../../../node/shop/records/kind.ts'
 import { findPositionBetween } from '../../../../node/shop/records/positions.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { ReadSet } from '../../../../node/util/read-set.ts'
+import { readAuditPage } from '../../../fixtures/reports.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { settingWrite } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -228,7 +229,7 @@ test('the audit log has each change of a record, without the values of its secre
     { field: 'text', before: 'old', after: 'new' },
     { field: 'token', before: null, after: null },
   ]
-  expect(host.stores.shop.audit.page({ type: 'size-guide', limit: 9 }).items).toMatchObject([
+  expect(readAuditPage(host.stores.shop, { type: 'size-guide', limit: 9 }).items).toMatchObject([
     { action: 'size-guide.updated', subject: 'a', changes },
     { action: 'size-guide.created' },
   ])

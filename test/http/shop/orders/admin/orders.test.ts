@@ -230,6 +230,14 @@ test('a search that has found nothing so far says so, and links to its continuat
   expect(inTab).toMatch(/No orders found so far.*status=shipped.*cursor=c_later/s)
 })
 
+test('each search says when its index is being built', async () => {
+  const { app, clerk } = await setUp()
+  const page = { items: [], next: null, stale: false, isIndexing: true as const }
+  for (const service of [app.node.orders, app.node.customers, app.node.audit]) service.list = async () => page
+  for (const list of ['search', 'orders', 'customers', 'audit-log'])
+    expect((await clerk.get(`/admin/${list}?q=ada`)).text).toContain('Meanwhile, a search is slow')
+})
+
 test('known carriers have a tracking URL', () => {
   expect(trackingUrl({ carrier: ' ups ', tracking: '1Z 99' })).toBe('https://www.ups.com/track?tracknum=1Z99')
   expect(trackingUrl({ carrier: 'My cousin', tracking: '1' })).toBeNull()

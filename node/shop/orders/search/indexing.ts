@@ -1,0 +1,27 @@
+import { z } from 'zod'
+import { startBatchJob } from '../../../core/log/batch-job.ts'
+import { command, succeeded } from '../../../core/module.ts'
+import type { OrderContext, OrderRows } from '../orders-table.ts'
+
+/** Indexes the next batch of orders. */
+export const indexOrders = command('orders.index', {
+  level: 1,
+  body: z.object({}),
+  // A restored shop indexes what its backup lacks.
+  isHousekeeping: () => true,
+  // A repeat only indexes the next batch, so no result is stored.
+  derive: () => null,
+  apply: ({ orders }: OrderRows) => {
+    orders.index.addBatch()
+    return succeeded(null)
+  },
+})
+
+/** While this node is the primary, indexes new orders, and those that an earlier release has stored. */
+export function startIndexing(context: OrderContext): void {
+  startBatchJob(context, {
+    isDue: () => context.shop.orders.index.isDue(),
+    runBatch: () => context.log.submit(indexOrders, {}),
+    failureMessage: 'failed to index orders; retrying',
+  })
+}

@@ -1,0 +1,183 @@
+/** The text search of orders and customers. See README.md. */
+
+import type { Contact } from '../../../../crdt/order-details.ts'
+import type { Reader } from '../../../core/state/reports/report.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '../../../util/email.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { parseOrderNumber } from '../order-number.ts'
+import { contactEmail } from '../reads/contact-email.ts'
+import {
+  computeEntry,
+  fold,
+  foldContact,
+  indexedThrough,
+  isKey,
+  listTail,
+  toEmailKey,
+} from './order-texts.ts'
+
+/** The orders that one scan examines: in the index, and in the tail. Either takes at most about 30 ms. */
+export const scanLengths = { indexed: 10_000, tail: 1_000 }
+/** A scan ends at this many matches, because they fill a page. */
+const scanMatchesMax = 250
+/** With a longer tail, the index counts as being built. */
+export const tailLengthMax = 2_000
+/** A key with this many orders is left to the scan, which reads no more of them than a page needs. */
+const namedOrdersMax = 1_000
+/** SQLite looks for this many of the longest words, which spares most rows the call to JavaScript. */
+const patternsMax = 2
+
+const columnsByScope = {
+  contact: ['contact'],
+  customer: ['contact', 'details'],
+  rest: ['contact', 'details', 'goods'],
+} as const
+
+/**
+ * Where an order must have the words: in its contact, or in its contact and details (`customer`). `rest` are
+ * the orders that have them anywhere, but are not among those of `customer`.
+ */
+type Scope = keyof typeof columnsByScope
+
+/** Some orders of a list. `end` is where the next slice continues, or null after the last. */
+export type Slice = { readonly found: readonly LogIndex[]; readonly end: LogIndex | null }
+
+type Word = {
+  readonly text: string
+  /** If the word is an account's e-mail address: the orders of the account, and of its linked guests. */
+  readonly owned: ReadonlySet<LogIndex>
+}
+
+function parseWord(reader: Reader, typed: string): Word {
+  if (!isEmail(toStoredEmail(typed))) return { text: fold(typed), owned: new Set() }
+  const sql = `SELECT log_index FROM orders INDEXED BY orders_by_user WHERE user IN (
+    SELECT id FROM accounts WHERE email_key = ?
+    UNION ALL SELECT guest FROM accounts CROSS JOIN linked_guests ON account = id WHERE email_key = ?)`
+  const key = toComparableEmail(typed)
+  return { text: toEmailKey(typed), owned: new Set(reader.numbers(sql, key, key)) }
+}
+
+/** Returns the orders that have or mention a key, or null if it is no order's own. */
+function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
+  const joined = words.map(({ text }) => text).join('')
+  const number = /^#?s-?\d{6,}$/.test(joined) ? parseOrderNumber(joined) : null
+  const key = number === null ? joined : fold(number)
+  if (!isKey(key) || (key.includes('@') && words.length > 1)) return null
+
+  const numberSql = `SELECT log_index FROM orders INDEXED BY orders_by_number
+    WHERE json_extract(json, '$.number') = ?`
+  const emailSql = `SELECT log_index FROM order_contacts INDEXED BY order_contacts_by_email
+    WHERE ${contactEmail} = ? LIMIT ?`
+  const keySql = 'SELECT log_index FROM order_keys WHERE word = ? AND is_mention = ? LIMIT ?'
+  const inTail = Map.groupBy(tail, (index) => computeEntry(reader, index).keys.get(key))
+  const findByKey = (isMention: boolean): LogIndex[] => [
+    ...reader.numbers(keySql, key, Number(isMention), namedOrdersMax),
+    ...(inTail.get(isMention) ?? []),
+  ]
+  const own = [
+    ...reader.numbers(numberSql, number),
+    ...reader.numbers(emailSql, key, namedOrdersMax),
+    ...words[0]!.owned,
+    ...findByKey(false),
+  ]
+  const named = new Set([...own, ...findByKey(true)])
+  return own.length > 0 && named.size < namedOrdersMax ? [...named] : null
+}
+
+/**
+ * Finds the orders that contain every word of a text, each as part of the number, contact, note, metadata, a
+ * tracking number, or a line's title or SKU. Case and accents are ignored. An account's whole e-mail address
+ * also matches the orders of that account.
+ */
+export class OrderSearch {
+  /** Whether so many orders are not indexed yet that the search is slow. */
+  readonly isIndexing: boolean
+  /**
+   * If the text is the whole e-mail address, number or tracking number of an order: the only orders that the
+   * caller need examine. Otherwise null.
+   */
+  readonly named: readonly LogIndex[] | null
+  readonly #reader: Reader
+  /** The longest first. */
+  readonly #words: readonly Word[]
+
+  constructor(reader: Reader, q: string) {
+    // The separators include every character that JSON escapes, so a word looks the same in JSON text.
+    const words = q
+      .split(/[\s,"\\\p{Cc}]+/u)
+      .map((typed) => parseWord(reader, typed))
+      .filter(({ text }) => text !== '')
+    const tail = listTail(reader, tailLengthMax + 1)
+    this.isIndexing = tail.length > tailLengthMax
+    this.named = this.isIndexing ? null : findNamed(reader, words, tail)
+    this.#reader = reader
+    this.#words = words.toSorted((one, other) => other.text.length - one.text.length)
+  }
+
+  /** The longest folded word. It is empty if the text has none. */
+  get longestWord(): string {
+    return this.#words[0]?.text ?? ''
+  }
+
+  matchesContact(contact: Contact): boolean {
+    const folded = foldContact(contact)
+    return this.#words.every(({ text }) => folded.includes(text))
+  }
+
+  /** Returns those of the orders that match, in the given order. */
+  select(scope: Scope, orders: readonly LogIndex[]): LogIndex[] {
+    const through = this.#readThrough()
+    const listed = 'log_index IN (SELECT value FROM json_each(?))'
+    const indexed = new Set(this.#selectIndexed(scope, listed, JSON.stringify(orders)))
+    return orders.filter((index) => {
+      if (index <= through) return indexed.has(index)
+      const entry = computeEntry(this.#reader, index)
+      return this.#matches(scope, index, ...columnsByScope[scope].map((column) => entry[column]))
+    })
+  }
+
+  /** Returns the matches among the next orders in log order, which follow the log index `after`. */
+  scan(scope: Scope, after: LogIndex, oldest: boolean): Slice {
+    const through = this.#readThrough()
+    const range = `log_index BETWEEN ? AND ? ORDER BY log_index ${oldest ? 'ASC' : 'DESC'} LIMIT ?`
+    const toBounds = (last: LogIndex) => (oldest ? [after + 1, last] : [last, after - 1])
+
+    if ((oldest ? after + 1 : after - 1) > through) {
+      const bounds = toBounds(oldest ? Number.MAX_SAFE_INTEGER : through + 1)
+      const sql = `SELECT log_index FROM orders NOT INDEXED WHERE ${range}`
+      const tail = this.#reader.numbers(sql, ...bounds, scanLengths.tail)
+      const end = tail[scanLengths.tail - 1] ?? (oldest ? null : through + 1)
+      return { found: this.select(scope, tail), end }
+    }
+
+    const edge = oldest ? through : 0
+    const lastSql = `SELECT log_index FROM order_texts WHERE ${range} OFFSET ?`
+    const [last = edge] = this.#reader.numbers(lastSql, ...toBounds(edge), 1, scanLengths.indexed - 1)
+    const found = this.#selectIndexed(scope, range, ...toBounds(last), scanMatchesMax)
+    return { found, end: found[scanMatchesMax - 1] ?? (last === 0 ? null : last) }
+  }
+
+  /** Each step of a report reads it anew, because the index may have grown. */
+  #readThrough(): LogIndex {
+    return this.#reader.numbers(`SELECT ${indexedThrough}`)[0]!
+  }
+
+  #selectIndexed(scope: Scope, clauses: string, ...values: (string | number)[]): LogIndex[] {
+    const columns = columnsByScope[scope]
+    const required = this.#words.filter(({ owned }) => owned.size === 0).slice(0, patternsMax)
+    const hasWord = `(${columns.map((column) => `${column} GLOB ?`).join(' OR ')}) AND `
+    const patterns = required.flatMap(({ text }) =>
+      columns.map(() => `*${text.replaceAll(/[*?[]/g, '[$&]')}*`),
+    )
+    const sql = `SELECT log_index FROM order_texts
+      WHERE ${hasWord.repeat(required.length)}accepts(log_index, ${columns.join(', ')}) AND ${clauses}`
+    const accepts = (index: LogIndex, ...texts: string[]): boolean => this.#matches(scope, index, ...texts)
+    return this.#reader.filter(accepts, sql, ...patterns, ...values)
+  }
+
+  #matches(scope: Scope, index: LogIndex, ...[contact = '', details = '', goods = '']: string[]): boolean {
+    const missing = this.#words.filter(({ text }) => !contact.includes(text) && !details.includes(text))
+    if (scope !== 'rest') return missing.length === 0
+    return missing.length > 0 && missing.every(({ text, owned }) => goods.includes(text) || owned.has(index))
+  }
+}

@@ -1,0 +1,121 @@
+/** Derives what a search compares from an order's stored rows. */
+
+import type { Contact } from '../../../../crdt/order-details.ts'
+import type { Reader } from '../../../core/state/reports/report.ts'
+import { foldEmail, toStoredEmail, toUnicodeEmail } from '../../../util/email.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import type { Metadata } from '../../../util/metadata.ts'
+import { plainSpellings } from '../../../util/unicode.ts'
+import type { OrderRecord, Tracking } from '../order.ts'
+import { listTrackingNumbers } from '../shipments/shipments.ts'
+
+/** Shoppers write notes and metadata, so these may add only a few keys to an order. */
+const mentionsMax = 20
+const keyLengths = { min: 8, max: 254 }
+/** With fewer digits, a "tracking number" is rather a remark, such as "Pickup 2026". */
+const keyDigitsMin = 6
+
+const notAscii = /[^\n -~]/g
+/** Combining accents. U+0345 is left out, because it stands for a letter. */
+const accents = /[\u0300-\u0344\u0346-\u036f]/g
+/** Characters that Unicode does not decompose, and what people type for them. SQLite's GLOB ends at a NUL. */
+const spellings: typeof plainSpellings = { ...plainSpellings, '’': "'", ς: 'σ', µ: 'μ', ſ: 's', '\0': ' ' }
+
+/** The folded texts of an order. Each has one field per line. */
+export type OrderTexts = {
+  readonly contact: string
+  /** The note, the shopper's metadata and the tracking numbers. */
+  readonly details: string
+  /** The number, the metadata of staff, and each line's title and SKU. */
+  readonly goods: string
+}
+
+/** An order's texts, and its keys with whether the order only mentions them. */
+export type IndexEntry = OrderTexts & { readonly keys: ReadonlyMap<string, boolean> }
+
+type SourceRow = {
+  readonly goods: string
+  readonly contact: string | null
+  readonly notes: string
+  readonly tracking: string | null
+  readonly isErasurePending: 1 | null
+}
+
+const sourceSql = `SELECT json_extract(json, '$.number', '$.lines', '$.staffMetadata') AS goods, contact,
+    iif(metadata IS NULL, ifnull(note, ''),
+      concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))) AS notes,
+    tracking, is_erasure_pending AS isErasurePending
+  FROM orders LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
+
+/** Returns a text without case and accents: `Groß, Zoë` becomes `gross, zoe`. */
+export function fold(text: string): string {
+  if (text.search(notAscii) < 0) return text.toLowerCase()
+  const bare = text.toWellFormed().normalize('NFD').replaceAll(accents, '').normalize('NFC')
+  return bare.toLowerCase().replaceAll(notAscii, (letter) => spellings[letter] ?? letter)
+}
+
+/** Returns the folded fields of a contact. An international domain appears in both of its forms. */
+export function foldContact({ billingAddress, ...fields }: Contact): string {
+  const stored = toStoredEmail(fields.email ?? '')
+  const texts = [...Object.values(fields), ...Object.values(billingAddress ?? {})]
+  return fold([...new Set([...texts, stored, toUnicodeEmail(stored)])].join('\n'))
+}
+
+/** Returns the folded form that all spellings of an e-mail address share. */
+export function toEmailKey(email: string): string {
+  return fold(toUnicodeEmail(toStoredEmail(email)))
+}
+
+/** Returns whether a folded word has the shape of an e-mail address, an order number or a tracking number. */
+export function isKey(word: string): boolean {
+  if (word.length > keyLengths.max) return false
+  if (word.includes('@')) return true
+  return word.length >= keyLengths.min && word.replaceAll(/\D/g, '').length >= keyDigitsMin
+}
+
+function findMentions(text: string): string[] {
+  const words = text.split(/[\s,;:!?#=/"()<>[\]]|\.(?!\S)/)
+  return [...words.values().filter(isKey).take(mentionsMax)]
+}
+
+/** Computes the entry of a stored order from `orders` and `order_contacts`. */
+export function computeEntry(reader: Reader, index: LogIndex): IndexEntry {
+  const row = reader.one<SourceRow>(sourceSql, index)!
+  const [number, lines, staffMetadata] = JSON.parse(row.goods) as [
+    string | null,
+    OrderRecord['lines'],
+    Metadata | null,
+  ]
+  const contact = JSON.parse(row.contact ?? '{}') as Contact
+  const notes = fold(row.notes)
+  const staffNotes = fold(Object.values(staffMetadata ?? {}).join('\n'))
+  // Carriers print their numbers in groups, which people type or leave out.
+  const trackingNumbers = Object.values(JSON.parse(row.tracking ?? '{}') as Record<string, Tracking>)
+    .flatMap(listTrackingNumbers)
+    .map((text) => fold(text).replaceAll(/\s/g, ''))
+
+  const keys = new Map(findMentions(`${staffNotes}\n${notes}`).map((key) => [key, true]))
+  for (const key of trackingNumbers.filter(isKey)) keys.set(key, false)
+  // Most addresses need no key, because `order_contacts_by_email` has them in the same form.
+  const { email = '' } = contact
+  const emailKey = toEmailKey(email)
+  if (isKey(emailKey) && (row.isErasurePending !== null || emailKey !== foldEmail(email)))
+    keys.set(emailKey, false)
+
+  return {
+    contact: foldContact(contact),
+    details: [notes, ...trackingNumbers].join('\n'),
+    goods: fold([number, staffNotes, ...lines.flatMap(({ title, sku }) => [title, sku])].join('\n')),
+    keys,
+  }
+}
+
+/** The log index of the last indexed order, as an SQL expression. The later orders are the tail. */
+export const indexedThrough = '(SELECT ifnull(max(log_index), 0) FROM order_texts)'
+
+/** Returns the oldest `limit` orders that are not indexed yet. */
+export function listTail(reader: Reader, limit: number): LogIndex[] {
+  const sql = `SELECT log_index FROM orders NOT INDEXED WHERE log_index > ${indexedThrough}
+    ORDER BY log_index LIMIT ?`
+  return reader.numbers(sql, limit)
+}

@@ -34,6 +34,7 @@ const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
   /SELECT [^()]* FROM \w+ ORDER BY (number|starts|log_index|account|(last_)?id)( DESC)? LIMIT (\?|1)/,
   /(max|min)\((number|"index"|starts|id)\)/,
+  /\(SELECT ifnull\(max\(log_index\), 0\) FROM order_texts\)/,
   // Reads the start of a partial index in which every row matches.
   /remote_image_uses (ON image = id )?WHERE (state = 'stored'|is_stale = 1) ORDER BY [\w, ]+ LIMIT \?$/,
   // The scrubber's first range of a table, which stops at its limit.
@@ -85,6 +86,8 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   for (const filter of [{}, { kind: 'invoice' as const }, { number: 'INV-1' }, { order: orderId(1) }])
     for (const oldest of [true, false]) shop.invoices.page({ ...filter, oldest, limit: 1 })
   summarize(shop, '2020')
+  shop['connection'].run("INSERT INTO order_keys VALUES (0, 'a@b', 0)")
+  shop.orders.page({ q: 'a@b', limit: 1 })
   for (const [table, { key }] of Object.entries(shop.layout.columns))
     shop.changesets.store([{ table, columns: key.join(), put: [], deleted: [key.map(() => 0)] }])
   shop.changesets.store([{ table: 'sold', columns: 'tag,log_index', put: [['tag', 1]] }])
@@ -100,7 +103,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   }
 }
 
-const bindTriggerRows = (sql: string): string => sql.replaceAll(/\b(new|old)\.\w+/gi, '?')
+const bindTriggerRows = (sql: string): string => sql.replaceAll(/\b(new|old)\.[\w"]+/gi, '?')
 
 function listTriggerStatements(database: Database.Database): string[] {
   const triggers = database

@@ -217,6 +217,10 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   return filters
 }
 
+function toIndexClause(index: string | null): string {
+  return index === null ? 'NOT INDEXED' : `INDEXED BY ${index}`
+}
+
 /**
  * Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log
  * order.
@@ -232,8 +236,7 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
   const found = [filter, filter.other ?? []]
     .flat()
     .flatMap(({ table = 'orders', index, expression, keys }) => {
-      const access = index === null ? 'NOT INDEXED' : `INDEXED BY ${index}`
-      const sql = `SELECT log_index FROM ${table} ${access} WHERE ${expression} = ? AND ${range}`
+      const sql = `SELECT log_index FROM ${table} ${toIndexClause(index)} WHERE ${expression} = ? AND ${range}`
       return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
     })
   return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)

@@ -9,6 +9,7 @@ import { getAmountDue, getLedger } from '../../../../node/shop/orders/ledger/led
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
 import { buyerContact, exportingSettings } from '../../../fixtures/invoices.ts'
 import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
 import {

@@ -37,7 +37,8 @@ function copyOrders(directory: string, count: number): void {
   const { database } = stores.connections.shop
   const { index, term, config } = stores.shop.applied()
   for (const [name, toText] of Object.entries(texts)) database.function(`to_${name}`, toText)
-  const numbers = `WITH RECURSIVE copies(n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM copies WHERE n < ${count})`
+  const numbers = `WITH RECURSIVE copies(n) AS
+    (SELECT 2 UNION ALL SELECT n + 1 FROM copies WHERE n < ${count})`
   const order = database.prepare('SELECT user, json FROM orders').get()
   database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -300000')
   const ordersSql = `${numbers} INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)

@@ -250,7 +250,7 @@ const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/ha
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
 const impureFolders = /^(cli|examples|http|scripts|test|bench|node\/(core\/network|lifecycle|process))\//
-const impureFiles = nodeFiles('main', 'offline', 'core/thread')
+const impureFiles = nodeFiles('main', 'offline', 'core/thread', 'core/state/reports/worker')
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse = new RegExp(
   String.raw`^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|` +
@@ -332,6 +332,8 @@ function checkPackageImport(path: string, { target, typeOnly, names }: Import): 
     return mustBePure && !/^(crdt|node\/util)\//.test(path) ? 'a pure file may import only zod' : null
   }
   if (isHistogram(target, names)) return null
+  // The global `URL` can encode a domain, but not decode one.
+  if (target === 'node:url' && names.join() === 'domainToUnicode') return null
   if (typeOnly || (layer.usesNode === true && !mustBePure)) return null
   return isHashing(target, names) ? null : 'this file may use Node.js only for hashing'
 }

@@ -1,9 +1,12 @@
+import type { Environment } from '../../util/environment.ts'
 import { pause, repeatingTask } from '../../util/timing.ts'
-import type { Core } from '../wiring.ts'
+import type { LogClient } from './client.ts'
 
 const pollIntervalMs = 2_000
 /** A batch takes a few milliseconds, so this pause leaves most of the primary's time to requests. */
 const pauseMs = 10
+
+type Context = Pick<Environment, 'clock' | 'logger'> & { readonly log: Pick<LogClient, 'mayRunJobs'> }
 
 /** Work that the primary does in commands of bounded size, such as filling a table from another. */
 type BatchJob = {
@@ -14,7 +17,7 @@ type BatchJob = {
 }
 
 /** While this node is the primary, runs one batch at a time for as long as the job is due. */
-export function startBatchJob(core: Pick<Core, 'clock' | 'logger' | 'log'>, job: BatchJob): void {
+export function startBatchJob(core: Context, job: BatchJob): void {
   const catchUp = async (): Promise<void> => {
     while (core.log.mayRunJobs() && job.isDue()) {
       await job.runBatch()

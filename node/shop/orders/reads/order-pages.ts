@@ -236,7 +236,8 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
   const found = [filter, filter.other ?? []]
     .flat()
     .flatMap(({ table = 'orders', index, expression, keys }) => {
-      const sql = `SELECT log_index FROM ${table} ${toIndexClause(index)} WHERE ${expression} = ? AND ${range}`
+      const sql = `SELECT log_index FROM ${table} ${toIndexClause(index)}
+        WHERE ${expression} = ? AND ${range}`
       return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
     })
   return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)

@@ -52,7 +52,7 @@ export class OrderIndex {
     if (added.length > 0) this.#addUninvoiced(added[0]!, added.at(-1)!)
   }
 
-  /** Brings an indexed order's rows up to date. Call it after each write to the order or its personal data. */
+  /** Updates an indexed order's rows. Call it after each write to the order or its personal data. */
   refresh(id: OrderId): void {
     const connection = this.#connection
     const indexSql = 'SELECT log_index FROM orders CROSS JOIN order_texts USING (log_index) WHERE id = ?'

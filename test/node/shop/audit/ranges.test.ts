@@ -55,7 +55,7 @@ test.each([
   expect(reads.length).toBe(2 * rangeLengthMax + 10)
 })
 
-test('an entry that is too large for a summary is found, and so is one that a recovery has renumbered', () => {
+test('an entry too large for a summary is found, and so is one that a recovery has renumbered', () => {
   const changes = [{ field: 'css', before: null, after: `${'x'.repeat(300_000)} teal` }]
   const shop = createIndexedShop((id) => ({ ...createEntry(id), ...(id === 7 && { changes }) }))
   expect(search(shop, { q: 'teal' })).toEqual([7])

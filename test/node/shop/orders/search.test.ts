@@ -157,16 +157,16 @@ test('a search says when its index is being built, and misses nothing meanwhile'
     Array.from({ length }, () => ({ contact: { name: 'Ada' } })),
     299,
   )
-  const readFlags = () => [
-    runReport(shop, pageReport, { q: 'ada', limit: 1, timeline: null }).isIndexing,
-    runReport(shop, customerReport, { q: 'eve', limit: 1 }).isIndexing,
-  ]
+  const readFlags = () => ({
+    orders: runReport(shop, pageReport, { q: 'ada', limit: 1, timeline: null }).isIndexing,
+    customers: runReport(shop, customerReport, { q: 'eve', limit: 1 }).isIndexing,
+  })
   const all = Array.from({ length }, (_, position) => position + 1)
-  expect(readFlags()).toEqual([true, true])
+  expect(readFlags()).toEqual({ orders: true, customers: true })
   expect(search(shop, { q: 'ada', limit: 700 })).toEqual(all.toReversed())
   expect(search(shop, { q: 'mug', limit: 700, oldest: true })).toEqual(all)
   indexAllOrders(shop)
-  expect(readFlags()).toEqual([undefined, undefined])
+  expect(readFlags()).toEqual({})
 })
 
 test('each primary indexes the orders for all voters, which is no change for a backup', async () => {

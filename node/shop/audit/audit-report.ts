@@ -5,8 +5,8 @@ import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { measureTail, readEntry, toSearchText, type IdRange } from './audit-rows.ts'
 import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 
-/** One step examines the summaries of at most this many entries (about 10 ms). */
-const skippedEntriesMax = 100_000
+/** One step examines at most this many summaries (about 10 ms). */
+const rangesPerStep = 250
 /** With a longer tail, the index counts as being built. */
 const tailLengthMax = 10_000
 /** A page ends at this size, so that it fits into one RPC response. A step ends once it has read as much. */
@@ -30,7 +30,8 @@ function matches({ words, type, from, to }: Filter, entry: AuditEntry): boolean 
 function findCandidates(reader: Reader, { words, type, from, to }: Filter, before: number): IdRange {
   const tail = measureTail(reader)
   if (before > tail.first) return { first: tail.first, last: Math.min(before - 1, tail.last) }
-  const floor = Math.max(0, before - skippedEntriesMax)
+  const floorSql = 'SELECT last_id FROM audit_ranges WHERE last_id < ? ORDER BY last_id DESC LIMIT 1 OFFSET ?'
+  const [floor = 0] = reader.numbers(floorSql, before, rangesPerStep)
   const sql = `SELECT first_id AS first, min(last_id, ?) AS last FROM audit_ranges
     WHERE last_id > ? AND last_id <= (SELECT min(last_id) FROM audit_ranges WHERE last_id >= ?)
       AND latest_at >= ? AND earliest_at < ? AND instr(nouns, ?)

@@ -2,11 +2,11 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 
-/** A range ends at this many entries, or at this size. A search reads it in about 2 ms. */
+/** A range ends at this many entries, or once it has this much text. A search reads it in about 2 ms. */
 export const rangeLengthMax = 200
-const rangeSizeBytesMax = 200_000
-/** A range with more text, such as that of a theme, stores no words, and every search for a word reads it. */
-const wordsLengthMax = 32_000
+const rangeTextLengthMax = 24_000
+/** A range with more, such as a large theme, stores no words, and every search for a word reads it. */
+const wordsLengthMax = 200_000
 
 /** The tables `audit_log`, from which nothing is deleted, and `audit_ranges`, which summarizes it. */
 export class AuditTable {
@@ -31,14 +31,14 @@ export class AuditTable {
     if (!this.isRangeDue()) return
     const { first } = measureTail(this.#connection)
     const entries: AuditEntry[] = []
-    let sizeBytes = 0
-    while (entries.length < rangeLengthMax && sizeBytes < rangeSizeBytesMax) {
-      const row = readEntry(this.#connection, first + entries.length)
-      entries.push(row.entry)
-      sizeBytes += row.sizeBytes
+    let text = ''
+    while (entries.length < rangeLengthMax && text.length < rangeTextLengthMax) {
+      const { entry } = readEntry(this.#connection, first + entries.length)
+      entries.push(entry)
+      text += `${toSearchText(entry)}\n`
     }
     const times = entries.map(({ at }) => at).sort()
-    const words = [...new Set(entries.map(toSearchText).join('\n').split(/\s+/))].join(' ')
+    const words = [...new Set(text.split(/\s+/))].join(' ')
     this.#connection.run(
       `INSERT INTO audit_ranges (last_id, first_id, earliest_at, latest_at, nouns, words)
         VALUES (?, ?, ?, ?, ?, ?)`,

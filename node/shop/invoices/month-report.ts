@@ -30,17 +30,24 @@ const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, t
   GROUP BY tax_country, name, rate, exemption ${isUsed}
   ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
 
+/** Returns the instant at which a month (`YYYY-MM`) begins in a time zone. */
+function findStart(month: string, timeZone: string): string {
+  const start = Temporal.PlainDate.from(`${month}-01`).toZonedDateTime(timeZone)
+  return start.toInstant().toString({ fractionalSecondDigits: 3 })
+}
+
 /** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month or a year. */
 function findPeriods(reader: Reader, monthOrYear: string): string {
   const [first, last] = toMonths(monthOrYear)
   const { from } = getWidestRange(first)
   const { to } = getWidestRange(last)
   const sql = 'SELECT DISTINCT period, time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
-  const own = reader
-    .all<{ period: string; zone: string }>(sql, from, to)
-    .filter(({ period, zone }) =>
-      Temporal.Instant.from(period).toString({ timeZone: zone }).startsWith(monthOrYear),
-    )
+  const byZone = Map.groupBy(reader.all<{ period: string; zone: string }>(sql, from, to), ({ zone }) => zone)
+  const own = [...byZone].flatMap(([zone, periods]) => {
+    const start = findStart(first, zone)
+    const end = findStart(addMonths(last, 1), zone)
+    return periods.filter(({ period }) => period >= start && period < end)
+  })
   return JSON.stringify(own.map(({ period, zone }) => [period, zone]))
 }
 

@@ -13,7 +13,7 @@ import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
 /** Opening the file parses its whole schema, so the steps that begin within this time share one opening. */
-const sharedOpeningMs = 15
+const sharedOpeningMs = 30
 
 const file = workerData as string
 const runs = new Map<number, Steps<unknown>>()

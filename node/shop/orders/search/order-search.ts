@@ -30,12 +30,13 @@ const patternsMax = 2
 const columnsByScope = {
   contact: ['contact'],
   customer: ['contact', 'details'],
+  any: ['contact', 'details', 'goods'],
   rest: ['contact', 'details', 'goods'],
 } as const
 
 /**
- * Where an order must have the words: in its contact, or in its contact and details (`customer`). `rest` are
- * the orders that have them anywhere, but are not among those of `customer`.
+ * Where an order must have the words: in its contact, in its contact and details (`customer`), or anywhere.
+ * `rest` are the orders of `any` that are not among those of `customer`.
  */
 type Scope = keyof typeof columnsByScope
 
@@ -100,6 +101,8 @@ export class OrderSearch {
   readonly #reader: Reader
   /** The longest first. */
   readonly #words: readonly Word[]
+  /** The slices of the scope `any`, by the log index after which they begin. */
+  readonly #slices = new Map<LogIndex, Slice>()
 
   constructor(reader: Reader, q: string) {
     // The separators include every character that JSON escapes, so a word looks the same in JSON text.
@@ -136,8 +139,21 @@ export class OrderSearch {
     })
   }
 
-  /** Returns the matches among the next orders in log order, which follow the log index `after`. */
+  /**
+   * Returns the matches among the next orders in log order, which follow the log index `after`. All scans of
+   * one search must have the same direction.
+   */
   scan(scope: Scope, after: LogIndex, oldest: boolean): Slice {
+    if (scope === 'contact') return this.#readSlice(scope, after, oldest)
+    // A list asks for `customer` and then for `rest`. Unless matches are many, one scan serves both.
+    const { found, end } = this.#slices.getOrInsertComputed(after, () =>
+      this.#readSlice('any', after, oldest),
+    )
+    if (found.length >= scanMatchesMax) return this.#readSlice(scope, after, oldest)
+    return { found: this.select(scope, found), end }
+  }
+
+  #readSlice(scope: Scope, after: LogIndex, oldest: boolean): Slice {
     const through = this.#readThrough()
     const range = `log_index BETWEEN ? AND ? ORDER BY log_index ${oldest ? 'ASC' : 'DESC'} LIMIT ?`
     const toBounds = (last: LogIndex) => (oldest ? [after + 1, last] : [last, after - 1])
@@ -177,7 +193,8 @@ export class OrderSearch {
 
   #matches(scope: Scope, index: LogIndex, ...[contact = '', details = '', goods = '']: string[]): boolean {
     const missing = this.#words.filter(({ text }) => !contact.includes(text) && !details.includes(text))
-    if (scope !== 'rest') return missing.length === 0
-    return missing.length > 0 && missing.every(({ text, owned }) => goods.includes(text) || owned.has(index))
+    if (missing.length === 0) return scope !== 'rest'
+    if (scope === 'contact' || scope === 'customer') return false
+    return missing.every(({ text, owned }) => goods.includes(text) || owned.has(index))
   }
 }

@@ -56,9 +56,10 @@ export function fold(text: string): string {
 
 /** Returns the folded fields of a contact. An international domain appears in both of its forms. */
 export function foldContact({ billingAddress, ...fields }: Contact): string {
-  const stored = toStoredEmail(fields.email ?? '')
-  const texts = [...Object.values(fields), ...Object.values(billingAddress ?? {})]
-  return fold([...new Set([...texts, stored, toUnicodeEmail(stored)])].join('\n'))
+  const { email = '' } = fields
+  const stored = toStoredEmail(email)
+  const otherForms = [stored, toUnicodeEmail(stored)].filter((form) => form !== email)
+  return fold([...Object.values(fields), ...Object.values(billingAddress ?? {}), ...otherForms].join('\n'))
 }
 
 /** Returns the folded form that all spellings of an e-mail address share. */

@@ -40,6 +40,10 @@ function copyOrders(directory: string, count: number): void {
   const numbers = `WITH RECURSIVE copies(n) AS
     (SELECT 2 UNION ALL SELECT n + 1 FROM copies WHERE n < ${count})`
   const order = database.prepare('SELECT user, json FROM orders').get()
+  stores.shop.orders.skipTo(count)
+  stores.shop.setApplied({ index: index + count, term, config })
+  stores.log.resetTo(index + count, term, config)
+  // Without a journal, the stores refuse to write, so they come first.
   database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -300000')
   const ordersSql = `${numbers} INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
     SELECT ${index} + n, format('o%032x', n), :user, 'placed', 0, '[]',
@@ -48,9 +52,6 @@ function copyOrders(directory: string, count: number): void {
   database.exec(`${numbers} INSERT INTO order_contacts (log_index, contact, tracking)
     SELECT ${index} + n, json_object('name', to_name(n), 'email', to_email(n)),
       json_object('1', json_object('tracking', to_tracking(n))) FROM copies`)
-  stores.shop.orders.skipTo(count)
-  stores.shop.setApplied({ index: index + count, term, config })
-  stores.log.resetTo(index + count, term, config)
 }
 
 function countUnindexed(directory: string): number {

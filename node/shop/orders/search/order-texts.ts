@@ -22,7 +22,7 @@ const accents = /[\u0300-\u0344\u0346-\u036f]/g
 const spellings: typeof plainSpellings = { ...plainSpellings, '’': "'", ς: 'σ', µ: 'μ', ſ: 's', '\0': ' ' }
 
 /** The folded texts of an order. Each has one field per line. */
-export type OrderTexts = {
+type OrderTexts = {
   readonly contact: string
   /** The note, the shopper's metadata and the tracking numbers. */
   readonly details: string

@@ -53,6 +53,7 @@ import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
 import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
 import { needsConsentToCancel } from './shipments/fulfillment.ts'
+import { startIndexing } from './search/indexing.ts'
 
 /**
  * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate
@@ -98,6 +99,7 @@ export class OrderService {
     this.#outbox.start()
     expireUnpaidOrders(this.#context)
     issueHeldInvoices(this.#context)
+    startIndexing(this.#context)
   }
 
   stop(): void {

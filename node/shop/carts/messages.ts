@@ -132,13 +132,31 @@ const copyResultSchema = z.enum(['stored', 'absent', 'differs', 'refused'])
  */
 export type CopyResult = z.infer<typeof copyResultSchema>
 
+const copyReceiptSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
+/** Names the rows that a `cart-copy` has inserted: the receiver's sequence numbers in (`after`, `through`]. */
+export type CopyReceipt = z.infer<typeof copyReceiptSchema>
+
 /**
  * Copies stored rows to a member that has no replica of them. It never changes a replica. `results` follow
- * `carts`.
+ * `carts`. There is a `receipt` if the receiver now owes some of the rows to other members.
  */
 export const cartCopyRpc = rpc('cart-copy', {
   request: z.object({ carts: z.array(cartCopySchema).max(cartsPerCopyMax), membersVersion: index }),
-  response: z.object({ results: z.array(copyResultSchema).max(cartsPerCopyMax), membersVersion: index }),
+  response: z.object({
+    results: z.array(copyResultSchema).max(cartsPerCopyMax),
+    receipt: copyReceiptSchema.optional(),
+    membersVersion: index,
+  }),
+  openTo: 'removed-members',
+})
+
+/**
+ * Tells the receiver of rows that all members of their server sets under `placement` have them, so that it
+ * need not check that.
+ */
+export const cartsCopiedRpc = rpc('carts-copied', {
+  request: z.object({ receipts: z.array(copyReceiptSchema).max(cartsPerCopyMax), placement: index }),
+  response: z.object({}),
   openTo: 'removed-members',
 })
 

@@ -123,15 +123,6 @@ export class CartBacklog {
     this.#inheritedAtMs = this.#context.clock.monotonicMs()
   }
 
-  /** Like `add`, for a new cart of this node's server sets. Caches nothing unless the cart needs an entry. */
-  addInserted(cart: PlacedCart, holders: readonly MemberId[]): void {
-    const lacking = without(cart.set(), [this.#context.selfId, ...holders])
-    if (
-      lacking.length > 0 ? !this.#defer(lacking, cart.sequence) : !cart.set().includes(this.#context.selfId)
-    )
-      this.add(cart.user, holders)
-  }
-
   #defer(lacking: readonly MemberId[], sequence: number): boolean {
     const areFull = lacking.length > 0 && lacking.every((member) => this.isFull(member))
     return areFull && this.#cursors.defer(lacking, sequence)

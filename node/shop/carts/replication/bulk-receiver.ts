@@ -5,7 +5,7 @@ import { Emitter } from '../../../util/emitter.ts'
 import type { UserId } from '../../../util/ids.ts'
 import type { CartContext, CartRow, UserRecord } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartCopyRpc, type CartCopy, type CopyResult } from '../messages.ts'
+import { cartCopyRpc, cartsCopiedRpc, type CartCopy, type CopyReceipt, type CopyResult } from '../messages.ts'
 import { queryInSlices } from '../scans.ts'
 import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
@@ -16,6 +16,8 @@ import type { CartCursors, ServerSets } from './cursors.ts'
  * members send.
  */
 const pagesAtOnceMax = 2
+/** How long the sender has to confirm that the other members have its rows too. Then this node sends them. */
+const confirmationWaitMs = 5_000
 
 /** An intact row that this node lacked when it looked. */
 type NewRow = Omit<CartRow, 'sequence'> & { readonly copy: CartCopy; readonly set: ServerSets }
@@ -41,15 +43,20 @@ export class BulkReceiver {
     this.#store = store
     this.#backlog = backlog
     this.#cursors = cursors
-    const { members, rpc } = context
+    const { incarnationId, members, rpc } = context
     rpc.handle(cartCopyRpc, async (from, { carts, membersVersion }) => {
       await members.learn(membersVersion, from)
-      const results = await this.#pages.run(() => this.#receivePage(carts))
-      return { results, membersVersion: members.version() }
+      const response = await this.#pages.run(() => this.#receivePage(carts))
+      return { ...response, membersVersion: members.version() }
+    })
+    rpc.handle(cartsCopiedRpc, async (_from, { receipts, placement }) => {
+      for (const { incarnation, after, through } of receipts)
+        if (incarnation === incarnationId && placement === cursors.placement) cursors.skip(after, through)
+      return {}
     })
   }
 
-  async #receivePage(copies: readonly CartCopy[]): Promise<CopyResult[]> {
+  async #receivePage(copies: readonly CartCopy[]) {
     const { clock, stores } = this.#context
     const { placement } = this.#cursors
     const examined = await queryInSlices(clock, copies, (some) => {
@@ -58,16 +65,34 @@ export class BulkReceiver {
     })
     const rows = examined.filter((result) => typeof result !== 'string')
     const sequences = await this.#store.insert(rows, ({ copy }) => this.#writeMetadata(copy))
-    const areSetsCurrent = this.#cursors.placement === placement
-    for (const [{ user, hash, isUnfinished, copy, set }, sequence] of sequences) {
-      const cart = this.#cursors.place({ user, hash, sequence }, areSetsCurrent ? set : undefined)
-      this.#backlog.addInserted(cart, copy.holders)
+    const receipt = this.#deferToCursors(sequences, this.#cursors.placement === placement)
+    for (const { user, isUnfinished, copy } of sequences.keys())
       this.inserted.emit(user, isUnfinished && copy.row?.isMerged !== true)
-    }
-    return examined.map((result) => {
+    const results = examined.map((result): CopyResult => {
       if (typeof result === 'string') return result
       return sequences.has(result) ? 'stored' : 'differs'
     })
+    return { results, receipt }
+  }
+
+  /**
+   * Records that this node owes the new rows to the members that may lack them, because the sender may die
+   * before it has reached those. Returns a receipt if there are any. The sequence numbers are consecutive.
+   */
+  #deferToCursors(sequences: ReadonlyMap<NewRow, number>, areSetsCurrent: boolean): CopyReceipt | undefined {
+    const { clock, incarnationId, selfId } = this.#context
+    const [first = 1] = sequences.values()
+    const after = first - 1
+    const start = { after, dueAtMs: clock.monotonicMs() + confirmationWaitMs }
+    let isOwed = false
+    for (const [{ user, copy, set }, sequence] of sequences) {
+      const members = areSetsCurrent ? set() : this.#cursors.getSets(user)()
+      const lacking = members.filter((member) => member !== selfId && !copy.holders.includes(member))
+      if (members.includes(selfId) && this.#cursors.defer(lacking, sequence, start))
+        isOwed ||= lacking.length > 0
+      else this.#backlog.add(user, copy.holders)
+    }
+    return isOwed ? { incarnation: incarnationId, after, through: after + sequences.size } : undefined
   }
 
   /** Compares a copy with this node's record, which must have been read in the same tick. */

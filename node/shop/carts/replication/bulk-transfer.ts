@@ -1,17 +1,20 @@
 import type { HomeAssignment } from '../../../core/homes/messages.ts'
 import { batches } from '../../../util/batches.ts'
+import { minuteMs } from '../../../util/durations.ts'
 import { isSoukError } from '../../../util/errors.ts'
-import type { MemberId, UserId } from '../../../util/ids.ts'
+import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
 import { TimeSlice, repeatingTask } from '../../../util/timing.ts'
 import type { CartContext, HandOffCursor } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import {
   cartBatches,
   cartCopyRpc,
+  cartsCopiedRpc,
   cartsPerCopyMax,
   cartsPerMessageMax,
   type CartCopy,
   type CartTransfer,
+  type CopyReceipt,
 } from '../messages.ts'
 import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '../scans.ts'
 import type { CartStore } from '../store.ts'
@@ -37,6 +40,8 @@ const probeLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
 /** A member gets one such batch of full states at a time, because both sides load the documents. */
 const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
 const sendOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
+/** The longest that a hand-off waits for a second voter, which may never come if a disk is too small. */
+export const secondVoterWaitMsMax = 15 * minuteMs
 
 /** The users of the next carts ahead of the cursors of `members`. */
 type Page = {
@@ -62,7 +67,11 @@ type Delivery = {
 }
 
 /** The deliveries for which a member needs the stored row, and those for which it needs a `cart-push`. */
-type Remainder = { readonly absent: Delivery[]; readonly differing: Delivery[] }
+type Remainder = {
+  readonly absent: Delivery[]
+  readonly differing: Delivery[]
+  receipt?: CopyReceipt | undefined
+}
 
 /**
  * Advances the cursors: sends the carts ahead of them directly to the members, without loading or caching
@@ -76,6 +85,7 @@ export class BulkTransfer {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   #foundUnderReplicated = false
+  #waitingSinceMs: number | null = null
 
   constructor(
     context: CartContext,
@@ -104,10 +114,11 @@ export class BulkTransfer {
   }
 
   /**
-   * Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one.
+   * Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one,
+   * or while the hand-off waits.
    */
   countUnderReplicated(): number {
-    if (!this.#foundUnderReplicated) return 0
+    if (!this.#foundUnderReplicated && this.#waitingSinceMs === null) return 0
     return this.#cursors.progress((member) => !this.#backlog.isFull(member)).pending
   }
 
@@ -117,8 +128,10 @@ export class BulkTransfer {
    */
   async #readPage(): Promise<Page | null> {
     const ready = [...this.#cursors.byMember].filter(([member]) => !this.#backlog.isFull(member))
-    const ranged = ready.filter(([, { range }]) => range !== null)
+    const nowMs = this.#context.clock.monotonicMs()
+    const ranged = ready.filter(([, { range }]) => range !== null && (range.dueAtMs ?? nowMs) <= nowMs)
     if (ranged.length > 0) return await this.#readRange(ranged)
+    if (this.#waitsForSecondVoter()) return null
     const toKey = ({ pass, after }: HandOffCursor): string => `${pass} ${after ?? ''}`
     const [first] = ready
       .flatMap(([, { handOff }]) => handOff ?? [])
@@ -128,6 +141,21 @@ export class BulkTransfer {
       ([, { handOff }]) => handOff?.from === first.from && handOff.pass === first.pass,
     )
     return await this.#readHandOff(first, alike)
+  }
+
+  /**
+   * Returns whether the orders are on one disk, and a member is about to get their second copy. A hand-off
+   * would take the processor, the disk and the network from that snapshot.
+   */
+  #waitsForSecondVoter(): boolean {
+    const { clock, homes, members, primaryTracker } = this.#context
+    const voters = primaryTracker.voters()
+    const isComing =
+      voters.length === 1 &&
+      members.list().some(({ id, eligible }) => eligible && id !== voters[0] && !homes.lookup.isKnownDead(id))
+    const nowMs = clock.monotonicMs()
+    this.#waitingSinceMs = isComing ? (this.#waitingSinceMs ?? nowMs) : null
+    return this.#waitingSinceMs !== null && nowMs - this.#waitingSinceMs < secondVoterWaitMsMax
   }
 
   async #readRange(cursors: readonly [MemberId, Cursor][]): Promise<Page> {
@@ -180,9 +208,8 @@ export class BulkTransfer {
         else if ((cursor.handOff?.after ?? '') < (after ?? '')) cursor.handOff = { ...first, after, left }
       }
     }
-    // After a second change of the server sets, the members may have many of the carts from the first.
-    const skipsProbes = pass === 1 && this.#cursors.getAge(from) === 1
-    return { members, users, skipsProbes, endsFirstPass: isLast && pass === 1, advance }
+    // A row costs little more than its probe, so pass 1 sends it even if an earlier hand-off may have.
+    return { members, users, skipsProbes: pass === 1, endsFirstPass: isLast && pass === 1, advance }
   }
 
   /** Sends the next page, and deletes its carts that are handed off. Returns whether to go on. */
@@ -255,14 +282,36 @@ export class BulkTransfer {
         if (!delivery.holders.includes(member) && members.includes(member))
           byMember.getOrInsert(member, []).push(delivery)
     const live = [...byMember].filter(([member]) => !this.#context.homes.lookup.isKnownDead(member))
-    await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, skipsProbes)))
+    const { placement } = this.#cursors
+    const receipts = await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, skipsProbes)))
+    await Promise.all(
+      live.map(async ([member, own], position) => {
+        if (own.every(isDelivered)) await this.#confirm(member, receipts[position]!, placement)
+      }),
+    )
+  }
+
+  /** Sends `carts-copied`. If it is lost, the member only checks carts that it need not have checked. */
+  async #confirm(member: MemberId, receipts: CopyReceipt[], placement: LogIndex): Promise<void> {
+    const { homes, rpc } = this.#context
+    if (receipts.length === 0) return
+    try {
+      await rpc.request(member, cartsCopiedRpc, { receipts, placement }, sendOptions)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      homes.lookup.recordFailure('carts-copied', member, error)
+    }
   }
 
   /**
    * Sends hashes, then stored rows where the member has no replica. The carts that differ go the way of
-   * anti-entropy.
+   * anti-entropy. Returns the member's receipts.
    */
-  async #sendAll(member: MemberId, deliveries: readonly Delivery[], skipsProbes: boolean): Promise<void> {
+  async #sendAll(
+    member: MemberId,
+    deliveries: readonly Delivery[],
+    skipsProbes: boolean,
+  ): Promise<CopyReceipt[]> {
     const replicator = this.#replicator
     const { absent, differing }: Remainder = skipsProbes
       ? { absent: [...deliveries], differing: [] }
@@ -270,13 +319,18 @@ export class BulkTransfer {
           member,
           deliveries.map((delivery) => [delivery, toCopy(delivery)]),
         )
-    for (const batch of batches(absent, rowLimits, ({ sizeBytes }) => sizeBytes))
-      differing.push(...(await this.#copy(member, await this.#readRows(batch))).differing)
+    const receipts: CopyReceipt[] = []
+    for (const batch of batches(absent, rowLimits, ({ sizeBytes }) => sizeBytes)) {
+      const rest = await this.#copy(member, await this.#readRows(batch))
+      differing.push(...rest.differing)
+      if (rest.receipt !== undefined) receipts.push(rest.receipt)
+    }
     for (const probed of batches(differing, probeLimits, () => 0)) {
       const lacking = await this.#push(member, probed, (user) => replicator.createProbe(user))
       for (const batch of batches(lacking, mergeLimits, () => 0))
         await this.#push(member, batch, (user) => replicator.createItem(user, null))
     }
+    return receipts
   }
 
   /** Leaves out the carts that have changed, because they went to the backlog with that change. */
@@ -301,13 +355,19 @@ export class BulkTransfer {
   /** Sends one `cart-copy`. Records the member's acks, and returns the deliveries for which it needs more. */
   async #copy(member: MemberId, copies: readonly [Delivery, CartCopy][]): Promise<Remainder> {
     const { homes, members, rpc } = this.#context
-    const { absent, differing }: Remainder = { absent: [], differing: [] }
+    const rest: Remainder = { absent: [], differing: [] }
     try {
       const request = { carts: copies.map(([, copy]) => copy), membersVersion: members.version() }
-      const { results, membersVersion } = await rpc.request(member, cartCopyRpc, request, sendOptions)
+      const { results, receipt, membersVersion } = await rpc.request(
+        member,
+        cartCopyRpc,
+        request,
+        sendOptions,
+      )
+      rest.receipt = receipt
       for (const [position, [delivery, { user, hash }]] of copies.entries()) {
-        if (results[position] === 'absent') absent.push(delivery)
-        if (results[position] === 'differs') differing.push(delivery)
+        if (results[position] === 'absent') rest.absent.push(delivery)
+        if (results[position] === 'differs') rest.differing.push(delivery)
         if (results[position] !== 'stored') continue
         delivery.acks.push(member)
         this.#backlog.acknowledge(user, hash, [member])
@@ -317,7 +377,7 @@ export class BulkTransfer {
       if (!isSoukError(error)) throw error
       homes.lookup.recordFailure('cart-copy', member, error)
     }
-    return { absent, differing }
+    return rest
   }
 
   /** Like `#copy`, with `cart-push`. */
@@ -341,6 +401,10 @@ export class BulkTransfer {
       }
     return rest
   }
+}
+
+function isDelivered({ cart, holders, acks }: Delivery): boolean {
+  return cart.set().every((member) => holders.includes(member) || acks.includes(member))
 }
 
 function toMap(deliveries: readonly Delivery[]): Map<UserId, Delivery> {

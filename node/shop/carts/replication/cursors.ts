@@ -11,8 +11,8 @@ export type PlacedCart = CartVersion & { readonly set: ServerSets }
 
 /** The carts that one member may lack, besides those in the backlog. */
 export type Cursor = {
-  /** The carts with a sequence number in (`after`, `through`]. */
-  range: { after: number; through: number } | null
+  /** The carts with a sequence number in (`after`, `through`]. None is sent before `dueAtMs`. */
+  range: { after: number; through: number; readonly dueAtMs?: number } | null
   handOff: HandOffCursor | null
 }
 
@@ -139,17 +139,33 @@ export class CartCursors {
 
   /**
    * Leaves a change to the cursors of `members`. Returns false if it is too old, because a cursor never moves
-   * back.
+   * back. A member without a range gets one from `start`.
    */
-  defer(members: readonly MemberId[], sequence: number): boolean {
-    const stored = this.#store.storedSequence()
+  defer(
+    members: readonly MemberId[],
+    sequence: number,
+    start: { after: number; dueAtMs?: number } = { after: this.#store.storedSequence() },
+  ): boolean {
     const ranges = members.flatMap((member) => {
       const cursor = this.byMember.get(member)
-      return cursor === undefined ? [] : (cursor.range ??= { after: stored, through: stored })
+      return cursor === undefined ? [] : (cursor.range ??= { ...start, through: start.after })
     })
     if (ranges.length < members.length || ranges.some(({ after }) => sequence <= after)) return false
     for (const range of ranges) range.through = Math.max(range.through, sequence)
     return true
+  }
+
+  /**
+   * Moves the cursors past the sequence numbers in (`after`, `through`], whose carts all members have. A
+   * cursor with earlier carts to send stays where it is.
+   */
+  skip(after: number, through: number): void {
+    for (const cursor of this.byMember.values()) {
+      const { range } = cursor
+      if (range === null || range.after < after) continue
+      range.after = Math.max(range.after, through)
+      if (range.after >= range.through) cursor.range = null
+    }
   }
 
   /** Estimates how many carts the slowest cursor has yet to pass. It is 0 only if none has any. */

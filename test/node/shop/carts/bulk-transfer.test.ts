@@ -5,6 +5,7 @@ import { CartDocument } from '../../../../crdt/cart.ts'
 import { CartTable, type CartContent } from '../../../../node/shop/carts/carts-table.ts'
 import { cartCopyRpc, cartPushRpc, type CartCopy } from '../../../../node/shop/carts/messages.ts'
 import { CartBacklog, entriesPerMemberMax } from '../../../../node/shop/carts/replication/backlog.ts'
+import { secondVoterWaitMsMax } from '../../../../node/shop/carts/replication/bulk-transfer.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
@@ -98,6 +99,66 @@ test(
     expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
   },
 )
+
+/** Starts two nodes that join one with carts. */
+async function joinTwo(count: number) {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, count)
+  const [second, third] = [cluster.addHost(), cluster.addHost()]
+  for (const host of [second, third]) host.start()
+  return { cluster, users, sender: cluster.host('n1'), second, third }
+}
+
+test('two new members send each other no cart that their sender has confirmed', async () => {
+  const { cluster, users, sender } = await joinTwo(900)
+  await cluster.waitFor('it has begun', () => getCopies(cluster).length > 0)
+  await expectPlaced(cluster, users)
+  const others = cluster.sent.filter(({ from, request }) => from !== sender.id && /^cart-/.test(request.kind))
+  expect(others.map(({ request }) => request.kind)).toEqual([])
+})
+
+test.each(['runs on', 'restarts'])(
+  'a hand-off survives the death of its sender, if the member that has the carts %s',
+  { tags: 'scale' },
+  async (fate) => {
+    const { cluster, users, sender, second, third } = await joinTwo(1_300)
+    const { rpc } = third.parts
+    const dispatch = rpc.dispatch.bind(rpc)
+    let pages = 0
+    // The third node misses the second page, so the later confirmations must not move a cursor past it.
+    rpc.dispatch = async (from, kind, request) => {
+      if (from === sender.id && kind === 'cart-copy' && (pages += 1) === 2)
+        throw new SoukError('overloaded', 'rejected')
+      return await dispatch(from, kind, request)
+    }
+    await cluster.waitFor('one has all carts', () => second.stores.local.carts.count() > users.length)
+    sender.kill()
+    // Long enough to store the cursors, and too short to give up on the sender.
+    await cluster.runFor(3_000)
+    expect(users.filter((user) => !has(third, user)).length).toBeGreaterThan(300)
+    if (fate === 'restarts') {
+      second.kill()
+      second.start()
+    }
+    await cluster.poll('both have all carts', () => users.every((user) => has(third, user)), 1_000)
+  },
+)
+
+test.each(['comes', 'never comes'])('idle carts wait for a second voter that %s', async (fate) => {
+  const cluster = await stockedCluster(1)
+  const [idle] = (await fill(cluster, 1)) as [UserId]
+  const first = cluster.host('n1')
+  const second = cluster.addHost()
+  const receive = vi.spyOn(second.start().replica.parts.primaryTracker, 'receive').mockReturnValue()
+  await cluster.runFor(quietMs)
+  expect(has(second, idle)).toBe(false)
+  expect(first.parts.carts.counts().underReplicated).toBeGreaterThan(0)
+  expect(await cluster.add(cluster.guest(), first)).toMatchObject({ acks: 2 })
+  if (fate === 'comes') receive.mockRestore()
+  else cluster.scheduler.jump(secondVoterWaitMsMax)
+  await cluster.waitFor('the cart has moved', () => has(second, idle))
+  expect(first.parts.raftDriver.config.voters).toHaveLength(fate === 'comes' ? 2 : 1)
+})
 
 test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {
   const records = vi.spyOn(CartTable.prototype, 'records')

@@ -4,8 +4,12 @@ import { dayMs } from '../../../node/util/durations.ts'
 import type { SharedContext } from '../../core/context.ts'
 
 /** Returns the instant by which a variant on backorder is expected to ship, or null for any other variant. */
-export function findBackorderDate({ node }: SharedContext, { id, requiresShipping }: Variant): string | null {
-  if (!requiresShipping || !node.stock.isBackordered(id)) return null
+export function findBackorderDate(shop: SharedContext, { id, requiresShipping }: Variant): string | null {
+  return requiresShipping && shop.node.stock.isBackordered(id) ? getBackorderDate(shop) : null
+}
+
+/** Returns the instant by which what is backordered today is expected to ship. */
+export function getBackorderDate({ node }: SharedContext): string {
   const { shipsWithinDays } = node.settings.read(backorderSetting).value
   return new Date(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2)
     .toISOString()

@@ -71,6 +71,10 @@ export class CatalogService {
     read: (handle: Handle) => this.#options.shop.products.text(handle),
     fingerprint: (json) => json && hash('sha256', json, 'base64'),
   })
+  readonly #rangeFingerprint = trackReads({
+    version: () => this.#options.shop.products.generation,
+    read: (range: [after: string, count: number]) => this.#options.shop.products.fingerprint(...range),
+  })
 
   constructor(options: CatalogOptions) {
     this.#options = options
@@ -124,9 +128,14 @@ export class CatalogService {
     return this.#options.shop.variants.getLabel(id)
   }
 
-  /** Iterates over all products in handle order. */
-  *allProducts(): Iterable<Product> {
-    for (const text of this.#options.shop.products.texts()) yield parseProduct(text)
+  /** Iterates over all products in handle order, or over those whose handles follow `after`. */
+  *allProducts(after = ''): Iterable<Product> {
+    for (const text of this.#options.shop.products.texts(after)) yield parseProduct(text)
+  }
+
+  /** Adds the first `count` products of `allProducts(after)` to the `ReadSet` that is being recorded. */
+  trackProducts(after: string, count: number): void {
+    this.#rangeFingerprint([after, count])
   }
 
   /**

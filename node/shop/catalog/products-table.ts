@@ -169,6 +169,12 @@ export class ProductTable {
     return this.#connection.all(sql, after, limit)
   }
 
+  /** Returns a value that changes when the result of `page` does, without reading the products' JSON. */
+  fingerprint(after: string, limit: number): string {
+    const sql = 'SELECT row_hash FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
+    return hash('sha256', Float64Array.from(this.#connection.numbers(sql, after, limit)), 'base64')
+  }
+
   /** Returns the handles that follow `after`, in order. */
   handles(after: string, limit: number): Handle[] {
     const sql = 'SELECT handle FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
@@ -176,11 +182,11 @@ export class ProductTable {
   }
 
   /**
-   * Iterates over the stored JSON of all products in handle order. Reads in pages, because an open cursor
-   * would block writes.
+   * Iterates over the stored JSON of the products whose handles follow `from`, in that order. Reads in pages,
+   * because an open cursor would block writes.
    */
-  *texts(): Iterable<string> {
-    for (let after = ''; ;) {
+  *texts(from = ''): Iterable<string> {
+    for (let after = from; ;) {
       const page = this.page(after, textsPageSize)
       for (const row of page) yield row.json
       const last = page.at(-1)

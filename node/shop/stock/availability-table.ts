@@ -86,6 +86,14 @@ export class AvailabilityTable {
     return this.newestIndex() > 0 ? (this.#get(variant)?.backorderThreshold ?? null) : null
   }
 
+  /** Takes a JSON array of variant ids, and returns the entries of their `OutOfStock` as JSON. */
+  findOutOfStock(variantsJson: string): string {
+    const sql = `SELECT json_group_array(json_array(variant, iif(is_sold_out, 'sold-out', 'backordered')))
+      AS json FROM json_each(?) CROSS JOIN availability ON variant = value
+      WHERE is_sold_out OR backorder_threshold = 0`
+    return this.#connection.one<{ json: string }>(sql, variantsJson)!.json
+  }
+
   /** Stores what the entry at `index` made of a variant's stock. */
   set(variant: VariantId, level: StockLevel | null, index: LogIndex): void {
     const before = this.#get(variant)

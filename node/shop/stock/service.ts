@@ -19,6 +19,7 @@ import {
   trackedFilterSchema,
   variantStockSchema,
   type ImportedProduct,
+  type OutOfStock,
   type StockChange,
   type StockItem,
   type StockLevel,
@@ -69,6 +70,10 @@ export class StockService {
     version: () => this.#context.shop.availability.generation,
     read: (variant: VariantId) => this.#context.shop.availability.isLow(variant),
   })
+  readonly #outOfStockJson = trackReads({
+    version: () => this.#context.shop.availability.generation,
+    read: (variantsJson: string) => this.#context.shop.availability.findOutOfStock(variantsJson),
+  })
   readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
@@ -92,6 +97,11 @@ export class StockService {
   /** Returns whether a variant sells although none are in stock. It reads the local replica. */
   isBackordered(variant: VariantId): boolean {
     return this.#isBackordered(variant)
+  }
+
+  /** Like `isSoldOut` and `isBackordered`, for many variants in one read that fills no cache. */
+  findOutOfStock(variants: readonly VariantId[]): OutOfStock {
+    return new Map(JSON.parse(this.#outOfStockJson(JSON.stringify(variants))) as OutOfStock)
   }
 
   /**

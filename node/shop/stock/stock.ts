@@ -67,6 +67,9 @@ export function toStockItem(info: Omit<VariantInfo, 'image' | 'price'>, level: S
   return { variant: id, level, sku, handle, title: fullTitle(info), status }
 }
 
+/** The variants of which no unit is in stock. Those that are backordered still sell. */
+export type OutOfStock = ReadonlyMap<VariantId, 'sold-out' | 'backordered'>
+
 /** The filters that select tracked variants. */
 export const trackedFilterSchema = z.enum(['tracked', 'low', 'sold-out'])
 /** A filter that selects tracked variants. `low` includes the sold-out and the oversold ones. */

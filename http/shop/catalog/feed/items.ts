@@ -6,13 +6,14 @@
 import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { OutOfStock } from '../../../../node/shop/stock/stock.ts'
 import type { Money } from '../../../../node/util/money.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { escapeHtml } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
-import { findBackorderDate } from '../backorders.ts'
+import { getBackorderDate } from '../backorders.ts'
 import { variantPath } from '../paths.ts'
 import { toShownProduct } from '../shown-prices.ts'
 import { createPhotoFinder } from '../storefront/gallery.ts'
@@ -81,7 +82,7 @@ function renderUnitPricing({ unitPriceMeasurement: measurement }: Variant): stri
   )
 }
 
-function renderOffer({ node }: AppContext, variant: Variant): string {
+function renderOffer({ node }: SharedContext, variant: Variant): string {
   const money = ({ amount, currency }: Money): string =>
     `${formatPrice(amount, node.catalog.currency().digits)} ${currency}`
   const { price, barcode, weightGrams, requiresShipping } = variant
@@ -105,10 +106,11 @@ function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
   return attribute('sale_price_effective_date', times.join('/'))
 }
 
-function renderAvailability(shop: AppContext, variant: Variant): string {
-  const date = findBackorderDate(shop, variant)
-  if (date !== null) return attribute('availability', 'backorder') + attribute('availability_date', date)
-  return attribute('availability', shop.node.stock.isSoldOut(variant.id) ? 'out_of_stock' : 'in_stock')
+function renderAvailability(shop: SharedContext, variant: Variant, outOfStock: OutOfStock): string {
+  const state = outOfStock.get(variant.id)
+  if (state === 'backordered' && variant.requiresShipping)
+    return attribute('availability', 'backorder') + attribute('availability_date', getBackorderDate(shop))
+  return attribute('availability', state === 'sold-out' ? 'out_of_stock' : 'in_stock')
 }
 
 /** An option that Google has no attribute for becomes a product detail. */
@@ -130,7 +132,12 @@ function toImageLink(src: string | undefined, base: string): string | undefined 
 }
 
 /** Renders one item per variant. `base` is the shop's URL. */
-export function* renderItems(shop: AppContext, product: Product, base: string): Generator<string> {
+export function* renderItems(
+  shop: SharedContext,
+  product: Product,
+  outOfStock: OutOfStock,
+  base: string,
+): Generator<string> {
   const { handle, title, description, seoDescription, vendor, category, variants, images } = product
   const findPhoto = createPhotoFinder(product)
   const properties = mapOptions(product)
@@ -152,7 +159,7 @@ export function* renderItems(shop: AppContext, product: Product, base: string): 
       attribute('image_link', image),
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,
-      renderAvailability(shop, variant),
+      renderAvailability(shop, variant, outOfStock),
       renderOffer(shop, variant),
       renderSalePeriod(product, variant),
       renderOptions(variant, properties),

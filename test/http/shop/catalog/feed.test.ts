@@ -2,7 +2,10 @@
 
 import { gunzipSync } from 'node:zlib'
 import { expect, test, vi } from 'vitest'
-import { configure, setStock } from '../../../fixtures/checkout.ts'
+import type { AppContext } from '../../../../http/core/context.ts'
+import { FeedSegments } from '../../../../http/shop/catalog/feed/segments.ts'
+import { backorderSetting } from '../../../../node/shop/stock/backorders.ts'
+import { allowBackorders, taxRate, configure, setStock } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 
@@ -132,14 +135,21 @@ test('concurrent downloads share a bounded step per tick, also over drafts and l
     ...drafts.map((draft) => ({ ...draft, variants: [{ price }] })),
     { handle: 'large', title: 'Large', description: 'word '.repeat(200), variants },
   ])
-  const { catalog, stock } = app.node
+  const { catalog } = app.node
+  const currency = catalog.currency()
   const all = catalog.allProducts.bind(catalog)
   let work = 0
   let workMax = 0
   let isRunning = true
   const count = (): boolean => (workMax = Math.max(workMax, (work += 1))) < 0
-  vi.spyOn(catalog, 'allProducts').mockImplementation(() => Iterator.from(all()).filter(() => !count()))
-  vi.spyOn(stock, 'isSoldOut').mockImplementation(count)
+  vi.spyOn(catalog, 'allProducts').mockImplementation((after) =>
+    Iterator.from(all(after)).filter(() => !count()),
+  )
+  // Each item reads the currency once.
+  vi.spyOn(catalog, 'currency').mockImplementation(() => {
+    count()
+    return currency
+  })
   const tick = (): void => {
     work = 0
     if (isRunning) setImmediate(tick)
@@ -149,6 +159,72 @@ test('concurrent downloads share a bounded step per tick, also over drafts and l
   isRunning = false
   expect(feeds.map(({ length }) => length)).toEqual([600, 600, 600, 600])
   expect(workMax).toBeLessThan(200)
+})
+
+const toProduct = (handle: string) => ({ handle, title: handle, variants: [{ sku: handle, price }] })
+
+/** Starts a shop whose feed has several segments. `renders` is called once for each that is rendered. */
+async function startSegmentedShop() {
+  const { app } = await startShop()
+  await load(
+    app,
+    Array.from({ length: 600 }, (_, at) => toProduct(`p${at}`)),
+  )
+  return { app, renders: vi.spyOn(app.node.catalog, 'allProducts') }
+}
+
+test('a repeated download is current, and renders only the segments that have changed', async () => {
+  const { app, renders } = await startSegmentedShop()
+  const { node } = app
+  const readAfter = async (change: Promise<unknown>, handle = 'p300') => {
+    await change
+    renders.mockClear()
+    const items = await readItems(app)
+    const item = items.find(({ title }) => title === handle)
+    return { ...item, count: items.length, rendered: renders.mock.calls.length }
+  }
+  expect((await readAfter(setStock(node, 'p300', 9))).rendered).toBeGreaterThan(3)
+  expect(await readAfter(setStock(node, 'p300', 1))).toMatchObject({ rendered: 0, count: 600 })
+  expect(await readAfter(setStock(node, 'p300', 0))).toMatchObject({
+    rendered: 1,
+    availability: 'out_of_stock',
+  })
+  const backordered = await readAfter(allowBackorders(node, 'p300', 0))
+  expect(backordered).toMatchObject({ rendered: 1, availability: 'backorder' })
+  const later = { ...backorderSetting.initial, shipsWithinDays: 77 }
+  expect(await readAfter(node.settings.write(backorderSetting, later, 0))).toMatchObject({ rendered: 1 })
+  const edit = load(app, [{ ...toProduct('p300'), vendor: 'Kiln' }])
+  expect(await readAfter(edit)).toMatchObject({ rendered: 1, brand: 'Kiln' })
+  for (const handle of ['a', 'p300a', 'z']) {
+    const added = await readAfter(load(app, [toProduct(handle)]), handle)
+    expect(added).toMatchObject({ title: handle })
+    expect(added.rendered).toBeLessThanOrEqual(3)
+    const deletion = fetchFrom(app, `/api/admin/products/${handle}`, { method: 'DELETE', headers: asAdmin })
+    expect(await readAfter(deletion)).toMatchObject({ count: 600 })
+  }
+  const taxed = configure(node, { country: 'DE', region: null, taxRates: [taxRate('DE', '10')] })
+  expect(await readAfter(taxed)).toMatchObject({ price: '5.39 USD' })
+})
+
+test('no request makes the node render a segment twice, or changes the links', async () => {
+  const { app, renders } = await startSegmentedShop()
+  const forged = new Request(`http://evil.example${path}?new`, { headers: { 'accept-encoding': 'gzip' } })
+  const [packed, { text }] = await Promise.all([(await app.app.fetch(forged)).bytes(), fetchFrom(app, path)])
+  expect(gunzipSync(packed).toString() === text).toBe(true)
+  expect(text.includes('evil')).toBe(false)
+  expect(renders.mock.calls.flat()).toEqual([...new Set(renders.mock.calls.flat())])
+})
+
+test('the segments beyond the memory limit are rendered for each download', async () => {
+  const { app, renders } = await startSegmentedShop()
+  const segments = new FeedSegments(30_000)
+  const read = () => Array.fromAsync(segments.read({ node: app.node, shopUrl: app.url } as AppContext))
+  const first = await read()
+  const all = renders.mock.calls.length
+  renders.mockClear()
+  expect(await read()).toEqual(first)
+  expect(renders.mock.calls.length).toBeGreaterThan(0)
+  expect(renders.mock.calls.length).toBeLessThan(all)
 })
 
 test('the feed is compressed on request, and its downloads are limited', async () => {

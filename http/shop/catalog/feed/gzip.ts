@@ -1,0 +1,64 @@
+/**
+ * Joins texts that were compressed separately into one gzip member (RFC 1952), as pigz does. Some clients
+ * read only the first of several members.
+ */
+
+import { constants, crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
+
+/** Deflate blocks that end on a byte boundary, and do not end the stream. */
+export type Chunk = {
+  readonly deflated: Uint8Array
+  /** The size of the text. */
+  readonly sizeBytes: number
+  /**
+   * The text's CRC-32 XOR that of as many zeros. A CRC is linear, so this extends the CRC of any prefix
+   * without the text.
+   */
+  readonly crcDelta: number
+}
+
+const options = { level: 3, finishFlush: constants.Z_SYNC_FLUSH }
+/** The magic number and the method deflate. There are no flags, no time and no operating system. */
+const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff)
+const emptyFinalBlock = Uint8Array.of(3, 0)
+const zeros = new Uint8Array(32 * 1024)
+
+function extendByZeros(crc: number, sizeBytes: number): number {
+  let extended = crc
+  for (let left = sizeBytes; left > 0; left -= zeros.length)
+    extended = crc32(zeros.subarray(0, left), extended)
+  return extended
+}
+
+/** Compresses a text. 100 kB take about a millisecond. */
+export function toChunk(text: string): Chunk {
+  const bytes = Buffer.from(text)
+  return {
+    // A copy, because zlib returns a view of a larger buffer.
+    deflated: new Uint8Array(deflateRawSync(bytes, options)),
+    sizeBytes: bytes.length,
+    crcDelta: crc32(bytes) ^ extendByZeros(0, bytes.length),
+  }
+}
+
+/** Yields the texts of the chunks in UTF-8. */
+export async function* joinPlain(chunks: AsyncIterable<Chunk>): AsyncGenerator<Uint8Array> {
+  for await (const { deflated, sizeBytes } of chunks)
+    yield inflateRawSync(deflated, { ...options, chunkSize: sizeBytes + constants.Z_MIN_CHUNK })
+}
+
+/** Yields the texts of the chunks as a gzip file. */
+export async function* joinGzip(chunks: AsyncIterable<Chunk>): AsyncGenerator<Uint8Array> {
+  let crc = 0
+  let totalBytes = 0
+  yield header
+  for await (const { deflated, sizeBytes, crcDelta } of chunks) {
+    crc = (extendByZeros(crc, sizeBytes) ^ crcDelta) >>> 0
+    totalBytes += sizeBytes
+    yield deflated
+  }
+  const trailer = Buffer.alloc(8)
+  trailer.writeUInt32LE(crc)
+  trailer.writeUInt32LE(totalBytes >>> 0, 4)
+  yield Buffer.concat([emptyFinalBlock, trailer])
+}

@@ -6,7 +6,7 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '../node/ops/monitoring/status.ts'
-import { prepareCluster, type ClusterInfo, type TestCluster } from '../test/fixtures/real-cluster.ts'
+import { prepareCluster, until, type ClusterInfo, type TestCluster } from '../test/fixtures/real-cluster.ts'
 import { HttpClient } from './http.ts'
 import { quantile, sum } from './statistics.ts'
 
@@ -42,6 +42,7 @@ export type Limit = ({ readonly count: number } | { readonly durationMs: number 
 /** proc(5) counts CPU time in ticks of this length. */
 const tickMs = 10
 
+const rest = { durationMs: 3_000, cpuMsMax: 150, timeoutMs: 600_000 }
 const startPollMs = 10
 const startTimeoutMs = 120_000
 
@@ -56,6 +57,17 @@ export function readProcField(pid: number | null, file: 'status' | 'io', field: 
   return Number(
     new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1],
   )
+}
+
+/** Returns a process's fields of proc_pid_stat(5), from the third on. */
+function readStat(pid: number | null): string[] {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+}
+
+/** Returns the CPU time that all threads of a process have used. */
+export function readCpuMs(pid: number | null): number {
+  return tickMs * sum(readStat(pid).slice(11, 13).map(Number))
 }
 
 /** Runs numbered operations in a closed loop: each connection starts the next when its last one is done. */
@@ -150,7 +162,7 @@ export class Cluster {
     const [servedMs] = await Promise.all([poll(), this.launch('start', 'n1')])
     const ageMs =
       1_000 * Number.parseFloat(readFileSync('/proc/uptime', 'utf8')) -
-      tickMs * Number(this.#readStats()[0]?.[19])
+      tickMs * Number(readStat(this.#nodes[0]!.pid)[19])
     return ageMs - (performance.now() - servedMs)
   }
 
@@ -206,7 +218,17 @@ export class Cluster {
 
   /** Returns the CPU time that each node has used, in the order of `urls`. */
   cpuByNodeMs(): number[] {
-    return this.#readStats().map((all) => tickMs * sum(all.slice(11, 13).map(Number)))
+    return this.#nodes.map(({ pid }) => readCpuMs(pid))
+  }
+
+  /** Waits until the nodes have finished their background work, such as building an index. */
+  async waitForRest(): Promise<void> {
+    const isAtRest = async (): Promise<boolean> => {
+      const beforeMs = this.cpuMs()
+      await sleep(rest.durationMs)
+      return this.cpuMs() - beforeMs < rest.cpuMsMax * this.#nodes.length
+    }
+    await until('the nodes are at rest', isAtRest, rest.timeoutMs)
   }
 
   /** Returns the CPU time that the main thread of each node has used. */
@@ -242,11 +264,6 @@ export class Cluster {
 
   #sumField(file: 'status' | 'io', field: string): number {
     return sum(this.#nodes.map(({ pid }) => readProcField(pid, file, field)))
-  }
-
-  /** Returns each node's fields of proc_pid_stat(5), from the third on. */
-  #readStats(): string[][] {
-    return this.#readProc('stat').map((stat) => stat.slice(stat.lastIndexOf(')') + 2).split(' '))
   }
 
   #readProc(file: string): string[] {

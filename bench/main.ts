@@ -35,8 +35,9 @@ function publish(
 
 async function measureLarge(large: LargeOptions, options: Options): Promise<string[]> {
   const head = findHead()
+  const caption = `${large.orders.toLocaleString('en-US')} orders, ${head.name}, ${describeRun()}`
   const { missed, unfinished } = await runLarge(head.root, large, (text) =>
-    publish('large', `${text}\n\n<sub>${head.name}, ${describeRun()}</sub>`, head, options),
+    publish('large', `${text}\n\n<sub>${caption}</sub>`, head, options),
   )
   return [
     ...unfinished.map((phase) => `large did not finish the phase ${phase}`),

@@ -17,7 +17,7 @@ const flags = {
   checkout: { help: 'measure the sources of both trees instead of their packaged bundles' },
   'print-only': { help: 'leave bench/README.md unchanged' },
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
-  orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },
+  orders: { value: 'N', help: 'with large: the size of the shop (default 1000000)' },
   phases: { value: 'A,B', help: 'with large: run only these phases; implies --print-only' },
   limit: { value: 'SECONDS', help: 'with large: how long to observe slow work (default 15; a backup: 4 ×)' },
   profile: { help: 'with large: print the call stacks of the longest turns; implies --print-only' },
@@ -71,7 +71,7 @@ function parseLarge(values: Values): Options {
     if (needs !== undefined && !chosen.includes(needs))
       throw new UsageError(`the phase ${name} needs ${needs}`)
   }
-  const isWhole = !quick && !profile && values.orders === undefined && values.phases === undefined
+  const isWhole = !quick && !profile && values.phases === undefined
   const limitMs = 1_000 * parseCount('limit', limit, 1)
   const large = { orders: parseCount('orders', orders, 1_000), phases: chosen, limitMs, isProfiled: profile }
   return {

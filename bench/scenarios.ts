@@ -4,7 +4,9 @@ import { backup } from './scenarios/backup.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { crawl } from './scenarios/crawl.ts'
 import { failover } from './scenarios/failover.ts'
+import { feed } from './scenarios/feed.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
+import { join } from './scenarios/join.ts'
 import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { realOrders } from './scenarios/real-orders.ts'
@@ -15,6 +17,7 @@ import { scaling } from './scenarios/scaling.ts'
 import { search } from './scenarios/search.ts'
 import { slowDisk } from './scenarios/slow-disk.ts'
 import { start } from './scenarios/start.ts'
+import { vendureOrders } from './scenarios/vendure-orders.ts'
 import { vendure } from './scenarios/vendure.ts'
 import { visit } from './scenarios/visit.ts'
 import { additions, orders } from './scenarios/writes.ts'
@@ -28,6 +31,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     orders,
     start,
     search,
+    'vendure-orders': vendureOrders,
     vendure,
     reads,
     rest,
@@ -36,9 +40,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     regions,
     'far-primary': farPrimary,
     catalog,
+    feed,
     'flash-sale': flashSale,
     backup,
     'backup-day': backupDay,
+    join,
     overload,
     'uneven-overload': unevenOverload,
     crawl,

@@ -21,6 +21,14 @@ const csvHeader =
   'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,' +
   'Variant SKU,Variant Price,Image Src,Status'
 const broadcastPauseMs = 20
+/** Where guests have their orders shipped. */
+export const address = {
+  address: '1 Main Street',
+  city: 'Albany',
+  region: 'NY',
+  postalCode: '12207',
+  country: 'US',
+}
 
 /** Makes idempotency keys, prices and searches unique. */
 let serial = 0
@@ -28,6 +36,24 @@ let serial = 0
 /** Returns the item at `number`, wrapping around. */
 export function cycle<T>(items: readonly T[], number: number): T {
   return items[number % items.length] as T
+}
+
+/** Calls an endpoint below `/api/admin/`, by default at the first node, and returns its JSON. */
+export async function callAdmin<Body>(
+  cluster: Cluster,
+  method: string,
+  path: string,
+  json?: object,
+  url?: string,
+) {
+  const request = { method, headers: cluster.adminHeaders, json }
+  const { status, body } = await cluster.http.send(
+    url ?? cycle(cluster.urls, 0),
+    `/api/admin/${path}`,
+    request,
+  )
+  if (status >= 300) throw new Error(`${path} responded with ${status}: ${body.slice(0, 500)}`)
+  return JSON.parse(body) as Body
 }
 
 /**

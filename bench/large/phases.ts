@@ -1,11 +1,12 @@
 /** What is done to the large shop while shoppers buy. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Cluster } from '../cluster.ts'
 import { cycle } from '../shop.ts'
 import type { BuiltShop } from './build.ts'
-import { createOrder } from './rows.ts'
+import { createIntent } from './rows.ts'
 import { readLines, type ProbeSample } from './samples.ts'
 import type { Shoppers } from './shoppers.ts'
 import type { Staff } from './staff.ts'
@@ -116,7 +117,7 @@ async function expireGuests({ cluster, built, limitMs, figures }: Run): Promise<
 }
 
 async function openPages({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
-  const { id, user } = createOrder(oldOrder, size, nowMs)
+  const { id, user } = createIntent(oldOrder, size, nowMs)
   const pages = [
     'orders products products?q=amber products?sort=price products/product-1 new',
     'history import search?q=amber',
@@ -135,7 +136,7 @@ async function filterOrders({ staff, built: { size, nowMs } }: Run): Promise<boo
     payment: ['paid', 'refund-due', 'refunded'],
     open: ['any', 'unpaid', 'paid'],
     q: ['amber', 'nowhere'],
-    user: [createOrder(oldOrder + 1, size, nowMs).user],
+    user: [createIntent(oldOrder + 1, size, nowMs).user],
     from: [toDate(200)],
     to: [toDate(100)],
     sort: ['oldest'],
@@ -148,24 +149,24 @@ async function filterOrders({ staff, built: { size, nowMs } }: Run): Promise<boo
 }
 
 async function searchOrders({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
-  const { id, number, contact } = createOrder(oldOrder, size, nowMs)
-  const paths = [contact?.name, contact?.email, number].flatMap((q) =>
-    ['search', 'orders'].map((page) => `/admin/${page}?q=${encodeURIComponent(q ?? '')}`),
+  const { id, contact } = createIntent(oldOrder, size, nowMs)
+  const paths = [contact.name, contact.email, formatOrderNumber(oldOrder + 1)].flatMap((q) =>
+    ['search', 'orders'].map((page) => `/admin/${page}?q=${encodeURIComponent(q)}`),
   )
   await staff.openAll(paths, id)
   return true
 }
 
 async function openCustomers({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
-  const { id, contact } = createOrder(oldOrder, size, nowMs)
-  const search = (q = ''): string => `/admin/customers?q=${encodeURIComponent(q)}`
+  const { id, contact } = createIntent(oldOrder, size, nowMs)
+  const search = (q: string): string => `/admin/customers?q=${encodeURIComponent(q)}`
   await staff.openAll([
     '/admin/customers',
     search('nowhere'),
     `/admin/customers/${id}`,
     '/admin/audit-log?q=nowhere',
   ])
-  await staff.openAll([search(contact?.name), search(contact?.email)], `/admin/customers/${id}`)
+  await staff.openAll([search(contact.name), search(contact.email)], `/admin/customers/${id}`)
   return true
 }
 
@@ -176,7 +177,7 @@ async function exportAll({ staff, limitMs }: Run): Promise<boolean> {
 }
 
 async function erase({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
-  const email = createOrder(oldOrder + 1, size, nowMs).contact?.email
+  const email = createIntent(oldOrder + 1, size, nowMs).contact.email
   await staff.open('/api/admin/erasures', { json: { email } })
   return true
 }

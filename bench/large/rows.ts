@@ -6,11 +6,6 @@
 import { hash } from 'node:crypto'
 import type { AccountRecord } from '../../node/shop/accounts/account.ts'
 import type { ProductChange } from '../../node/shop/catalog/product.ts'
-import { getQuote } from '../../node/shop/orders/ledger/ledger.ts'
-import { computeStatus } from '../../node/shop/orders/ledger/state-machine.ts'
-import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
-import type { OrderRecord, OrderStatus } from '../../node/shop/orders/order.ts'
-import { computeCredit, computeRemainder, requestAll, type Credit } from '../../node/shop/quotes/credits.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Handle, OrderId, Sku, UserId, VariantId } from '../../node/util/ids.ts'
 import { cycle, words } from '../shop.ts'
@@ -22,24 +17,14 @@ const firstNames = 'Ada Bo Chen Dara Emil Fatima Gus Hana Ivo José Kim Lena Mia
 const syllables = 'al ber cor dan el fen gar hol is jan kov lin mar nor ol pet ros sun tan'.split(' ')
 const domains = ['example.com', 'example.org', 'mail.example.net']
 
-/** The transitions of each 50 consecutive orders. Most are paid and shipped. */
-const paths: readonly (readonly OrderStatus[])[] = [
-  ['refused'],
-  ['placed'],
-  ['placed', 'paid'],
-  ['placed', 'cancelled'],
-  ['placed', 'paid', 'cancelled'],
-  ['placed', 'paid', 'shipped', 'refunded'],
-  ...Array.from({ length: 44 }, () => ['placed', 'paid', 'shipped'] as const),
-]
-
 /** Returns the size of a shop with this many orders. */
 export function toSize(orders: number) {
   const share = (fraction: number): number => Math.ceil(orders * fraction)
   return { orders, carts: orders, accounts: share(0.3), products: share(0.1), expiredGuests: share(0.1) }
 }
 
-function toHex(kind: string, number: number): string {
+/** Returns 32 hexadecimal digits that look random. */
+export function toHex(kind: string, number: number): string {
   return hash('md5', `${kind} ${number}`, 'hex')
 }
 
@@ -77,9 +62,9 @@ export function toSku(product: number): Sku {
   return `SKU-${product}-S` as Sku
 }
 
-/** Returns the id of a product's small variant. */
-export function toVariantId(product: number): VariantId {
-  return `var_${product}_S` as VariantId
+/** Returns the id of a product's variant. */
+export function toVariantId(product: number, size = 'S'): VariantId {
+  return `var_${product}_${size}` as VariantId
 }
 
 /** Returns the change that creates `product-NUMBER`, which has two variants. */
@@ -100,7 +85,7 @@ export function createProduct(number: number): ProductChange {
       status: 'active',
       options: [{ name: 'Size', values: sizes }],
       variants: sizes.map((Size) => ({
-        id: `var_${number}_${Size}` as VariantId,
+        id: toVariantId(number, Size),
         sku: `SKU-${number}-${Size}` as Sku,
         title: Size,
         options: { Size },
@@ -117,21 +102,12 @@ export function createAccount(number: number, createdAt: string): AccountRecord 
   return { id: toAccountId(number), ...toPerson(number), passwordHash, createdAt }
 }
 
-function creditAll(lines: OrderRecord['lines']): Credit {
-  const quote = getQuote({ lines })
-  const whole = computeRemainder(quote, [])
-  return computeCredit(quote, whole, requestAll(whole))
-}
-
-const toUnits = ({ quantity }: { quantity: number }, line: number) => ({ line, quantity })
-
 /**
- * Returns an order in its final status. The orders span the year before `nowMs`, and guests placed every
- * other one.
+ * Returns what a shopper orders. The orders span the year before `nowMs`, guests place every other one, and
+ * one in 50 is refused.
  */
-export function createOrder(number: number, size: Size, nowMs: number): OrderRecord {
+export function createIntent(number: number, size: Size, nowMs: number) {
   const atMs = nowMs - Math.ceil(365 * dayMs * (1 - number / size.orders))
-  const at = new Date(atMs).toISOString()
   const isGuest = number % 2 === 1
   const person = isGuest ? size.accounts + number : scatter(number, size.accounts)
   const { name, email } = toPerson(person)
@@ -146,21 +122,6 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
       unitPrice: toPrice(product),
     }
   })
-  const total = lines.reduce((sum, { unitPrice }) => sum + unitPrice, 0)
-  const steps = cycle(paths, number)
-  const history: OrderRecord['history'] = [{ status: 'pending', at, by: 'user' }]
-  for (const status of steps)
-    if (status === 'paid' || status === 'refunded')
-      history.push({
-        status,
-        at,
-        by: 'admin',
-        reference: `${status}-${number}`,
-        amount: total,
-        ...(status === 'refunded' && { credit: creditAll(lines) }),
-      })
-    else if (status === 'shipped') history.push({ status, at, by: 'admin', lines: lines.map(toUnits) })
-    else history.push({ status, at, by: history.length === 1 ? 'system' : 'admin' })
   const address = `${1 + (person % 200)} ${cycle(words, person)} Street`
   return {
     id: `o${toHex('order', number)}` as OrderId,
@@ -169,23 +130,21 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
     currency: 'USD',
     lines,
     catalogVersion: 1,
-    createdAt: at,
-    total,
-    ...(steps[0] === 'refused'
-      ? { number: null, reason: 'cart-changed' }
-      : { number: formatOrderNumber(number), placedAt: at }),
-    ...computeStatus({ total, lines, history }),
-    history,
+    tags: lines.map((_, position) => `k:${toHex(`tag ${position}`, number).slice(0, 24)}`),
+    dots: [],
+    cartHash: '',
+    verdict: number % 50 === 49 ? 'cart-changed' : 'agreed',
+    createdAtMs: atMs,
     contact: {
       name,
       email,
       address,
       postalCode: `${10_000 + (person % 89_989)}`,
       city: `${cycle(syllables, person)}ton`,
+      region: 'NY',
       country: 'US',
     },
     ...(number % 10 === 0 ? { note: `Leave it at the ${cycle(words, person)} door.` } : {}),
-    ...(steps.includes('shipped') ? { tracking: { 1: { carrier: 'UPS', tracking: `1Z${number}` } } } : {}),
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster.ts'
 import type { Request } from '../http.ts'
-import { createOrder, createSearchPath, cycle } from '../shop.ts'
+import { address, createPost, createSearchPath, cycle } from '../shop.ts'
 import { toSku, type Size } from './rows.ts'
 
 const visitIntervalMs = 200
@@ -64,6 +64,8 @@ export class Shoppers {
     const headers = { authorization: `Bearer ${token}` }
     await send('/api/cart/items', { method: 'POST', headers, json: { sku: toSku(product), quantity: 1 } })
     await send('/api/cart', { headers })
-    if (number % 2 === 0) await send('/api/orders', createOrder({ token, home: url, quantity: 1 }))
+    if (number % 2 === 1) return
+    const contact = { ...address, name: 'Ada', email: `ada${number}@example.org` }
+    await send('/api/orders', createPost({ token, home: url, quantity: 1 }, { hash: '*', contact }))
   }
 }

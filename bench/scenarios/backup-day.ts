@@ -4,14 +4,12 @@ import { execFile } from 'node:child_process'
 import { mkdtempDisposableSync, renameSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { dayMs, hourMs, minuteMs } from '../../node/util/durations.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server, type S3Server } from '../../test/fixtures/s3-server.ts'
 import type { Cluster } from '../cluster.ts'
-import type * as Build from '../large/build.ts'
-import type * as Install from '../large/install.ts'
+import { fill } from '../large/fill.ts'
 import { toSize } from '../large/rows.ts'
 import { defineScenario, mapBoth, type Run } from '../scenario.ts'
 import { addLamp, createGuests, createOrder, putLamp } from '../shop.ts'
@@ -27,19 +25,6 @@ type Shop = {
   readonly cluster: Cluster
   readonly source: string[]
   readonly setClock: (offsetMs: number) => void
-}
-
-/** Replaces the data of a new node by the large shop, with the tree's own code, which knows its tables. */
-async function fill(cluster: Cluster, side: string, orders: number): Promise<void> {
-  const { directory, release } = cluster.launcher
-  const load = (name: string) => import(pathToFileURL(join(release, 'bench/large', name)).href)
-  const { findOrBuildShop } = (await load('build.ts')) as typeof Build
-  const { installShop, isSettled } = (await load('install.ts')) as typeof Install
-  await cluster.launch('up', '1', '--no-sample')
-  await until('the new cluster has settled', () => isSettled(join(directory, 'n1')))
-  await cluster.launcher.crash('n1')
-  const cache = join(import.meta.dirname, '../../.bench', `backup-day-${side}`)
-  installShop(findOrBuildShop(cache, toSize(orders)), [join(directory, 'n1')])
 }
 
 async function prepareShop(run: Run, side: 'base' | 'head', server: S3Server, cleanup: AsyncDisposableStack) {
@@ -60,7 +45,7 @@ async function prepareShop(run: Run, side: 'base' | 'head', server: S3Server, cl
   const cluster = cleanup.use(
     await run.clusters[side].prepareAnother({ nodes: 1, env, disablesBudgets: true }),
   )
-  await fill(cluster, side, run.scale(ordersBefore))
+  await fill(cluster, run.clusters.base, toSize(run.scale(ordersBefore)))
   return { cluster, source: [env.SOUK_BACKUP_TO, ...server.args], setClock }
 }
 
@@ -86,6 +71,8 @@ async function sell(cluster: Cluster): Promise<void> {
 async function runDay({ cluster, setClock }: Shop, run: Run): Promise<number> {
   await cluster.launch('start', 'n1')
   await putLamp(cluster)
+  // Head may have new tables to fill, which is no part of an ordinary day.
+  await cluster.waitForRest()
   await waitForCopy(cluster)
   const bytesBefore = await readCounter(cluster, 'backup_uploaded_bytes_total')
   const startMs = Math.ceil((Date.now() + hourMs) / dayMs) * dayMs + minuteMs

@@ -12,7 +12,7 @@ import { until } from '../../test/fixtures/real-cluster.ts'
 import { TestSmtpServer } from '../../test/fixtures/smtp-server.ts'
 import { runLoad, type Cluster } from '../cluster.ts'
 import { defineScenario, noise, type Run } from '../scenario.ts'
-import { createGuests, createPost, cycle, putLamp, type Guest } from '../shop.ts'
+import { address, callAdmin, createGuests, createPost, cycle, putLamp, type Guest } from '../shop.ts'
 import { sum } from '../statistics.ts'
 
 const mailsPerOrder = 5
@@ -23,7 +23,6 @@ const deliveryTimeoutMs = 300_000
 const connections = 16
 const ordersPerRound = 100
 const skus = ['SKU-0', 'SKU-1']
-const address = { address: '1 Main Street', city: 'Albany', region: 'NY', postalCode: '12207', country: 'US' }
 const checkoutSettings = {
   country: 'US',
   seller: { name: 'Kiln', address: '2 Market Street\nAlbany, NY 12207' },
@@ -54,31 +53,27 @@ function createDistantProxy(port: number): Server {
   })
 }
 
-async function callAdmin<Body>(cluster: Cluster, method: string, path: string, json?: object, url?: string) {
-  const request = { method, headers: cluster.adminHeaders, json }
-  const { status, body } = await cluster.http.send(
-    url ?? cycle(cluster.urls, 0),
-    `/api/admin/${path}`,
-    request,
-  )
-  if (status >= 300) throw new Error(`${path} responded with ${status}: ${body.slice(0, 500)}`)
-  return JSON.parse(body) as Body
-}
-
-async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableStack): Promise<Shop> {
+/** Starts a distant SMTP server with STARTTLS and a login. */
+export async function openMailServer(cleanup: AsyncDisposableStack) {
   const files = makeCertificate(cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'souk-'))).path, 'localhost')
   const tls = { key: readFileSync(files.key), cert: readFileSync(files.certificate) }
   const mails = cleanup.adopt(await new TestSmtpServer(tls).listen(), (server) => server.close())
   mails.password = 'bench'
+  const port = await listen(createDistantProxy(mails.port), cleanup)
+  return { mails, url: `smtp://shop:${mails.password}@127.0.0.1:${port}` }
+}
+
+/** Starts a cluster with tax, shipping, tracked stock, e-mail and a webhook. */
+export async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableStack): Promise<Shop> {
+  const { mails, url } = await openMailServer(cleanup)
   const webhooks = new Set<unknown>()
   const receiver = createHttpServer((request, response) => {
     webhooks.add(request.headers['webhook-id'])
     request.resume().on('end', () => response.end())
   })
-  const smtpPort = await listen(createDistantProxy(mails.port), cleanup)
   const webhookPort = await listen(createDistantProxy(await listen(receiver, cleanup)), cleanup)
   const env = {
-    SOUK_SMTP_URL: `smtp://shop:${mails.password}@127.0.0.1:${smtpPort}`,
+    SOUK_SMTP_URL: url,
     SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true',
     // Six cold nodes on few cores would leave orders pending, which can't be paid.
     SOUK_ORDER_WAIT: '20s',
@@ -106,7 +101,20 @@ async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableSt
   return { cluster, mails, webhooks }
 }
 
-async function orderPayAndShip(cluster: Cluster, guest: Guest, url: string): Promise<void> {
+/** Adds the two tracked variants to a guest's cart. */
+export async function fillCart({ http }: Cluster, guest: Guest): Promise<void> {
+  for (const sku of skus)
+    await http.expect(200, guest.home, '/api/cart/items', createPost(guest, { sku, quantity: 1 }))
+}
+
+/** Returns whether the e-mails and webhook requests of `count` orders have arrived. */
+export function isDelivered({ mails, webhooks }: Shop, count: number): boolean {
+  const ids = new Set(mails.mails.map(({ messageId }) => messageId))
+  return ids.size >= mailsPerOrder * count && webhooks.size >= webhooksPerOrder * count
+}
+
+/** Orders a guest's cart at the node `url`. Staff then record the payment, and ship. */
+export async function orderPayAndShip(cluster: Cluster, guest: Guest, url: string): Promise<void> {
   const name = randomUUID().slice(0, 8)
   const contact = { ...address, name: `Ada ${name}`, email: `${name}@example.org` }
   const { body } = await cluster.http.expect(
@@ -122,13 +130,10 @@ async function orderPayAndShip(cluster: Cluster, guest: Guest, url: string): Pro
 }
 
 /** Measures `count` orders from the first request until the last delivery. */
-async function sell({ cluster, mails, webhooks }: Shop, count: number) {
+async function sell(shop: Shop, count: number) {
+  const { cluster, mails, webhooks } = shop
   const guests = await createGuests(cluster, count)
-  await runLoad({ count, connections }, async (number) => {
-    const guest = cycle(guests, number)
-    for (const sku of skus)
-      await cluster.http.expect(200, guest.home, '/api/cart/items', createPost(guest, { sku, quantity: 1 }))
-  })
+  await runLoad({ count, connections }, (number) => fillCart(cluster, cycle(guests, number)))
   mails.mails.length = 0
   webhooks.clear()
   const primary = cluster.urls.indexOf((await cluster.primary()).url)
@@ -137,10 +142,7 @@ async function sell({ cluster, mails, webhooks }: Shop, count: number) {
   await runLoad({ count, connections }, (number) =>
     orderPayAndShip(cluster, cycle(guests, number), cluster.randomUrl()),
   )
-  const isDelivered = () =>
-    new Set(mails.mails.map(({ messageId }) => messageId)).size >= mailsPerOrder * count &&
-    webhooks.size >= webhooksPerOrder * count
-  await until('all e-mails and webhooks have arrived', isDelivered, deliveryTimeoutMs)
+  await until('all e-mails and webhooks have arrived', () => isDelivered(shop, count), deliveryTimeoutMs)
   const perSecond = (1_000 * count) / (performance.now() - startedMs)
   const usedMs = cluster.cpuByNodeMs().map((totalMs, node) => (totalMs - before[node]!) / count)
   return { perSecond, cpuMs: sum(usedMs), primaryMs: usedMs[primary]! }

@@ -1,8 +1,9 @@
 /**
- * Installs Vendure in a temporary directory, and drives it through its Shop API. Souk does not depend on it.
+ * Installs Vendure in a temporary directory, and drives it through its APIs. Souk does not depend on it.
  */
 
 import { execFile, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFileSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +11,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { claimBasePort } from '../../test/fixtures/ports.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
-import { readProcField } from '../cluster.ts'
+import { readCpuMs, readProcField } from '../cluster.ts'
 import { getHeader, HttpClient } from '../http.ts'
 import { cycle, words } from '../shop.ts'
 
@@ -22,11 +23,16 @@ export const vendureVersion = '3.8.2'
  */
 const manifest = {
   private: true,
-  dependencies: { '@vendure/core': vendureVersion, 'better-sqlite3': '13.2.0' },
+  dependencies: {
+    '@vendure/core': vendureVersion,
+    '@vendure/email-plugin': vendureVersion,
+    'better-sqlite3': '13.2.0',
+  },
   overrides: { 'better-sqlite3': '$better-sqlite3' },
 }
 const env = {
   ...process.env,
+  ADMIN_PASSWORD: randomUUID(),
   NODE_ENV: 'production',
   VENDURE_DISABLE_TELEMETRY: 'true',
   CREATING_VENDURE_APP: 'true',
@@ -52,17 +58,26 @@ export const contact = {
   country: 'US',
 }
 
-type Session = { token?: string | undefined }
-type Result = { errorCode?: string; totalQuantity?: number; state?: string; variants?: unknown[] }
+type Session = { token?: string | undefined; readonly isAdmin?: true }
+type Result = {
+  id?: string
+  lines?: { id: string }[]
+  payments?: { id: string }[]
+  errorCode?: string
+  totalQuantity?: number
+  state?: string
+  variants?: unknown[]
+}
 
 /** Returns products like those of `generateCatalog`: with two variants and 40 words. */
-function generateCsv(count: number): string {
+function generateCsv(count: number, isTracked: boolean): string {
+  const stock = isTracked ? '100000,true' : '0,false'
   const header =
     'name,slug,description,assets,facets,optionGroups,optionValues,sku,price,taxCategory,' +
     'stockOnHand,trackInventory,variantAssets,variantFacets'
   const rows = Array.from({ length: count }, (_, number) => {
     const text = Array.from({ length: 40 }, (__, at) => cycle(words, number + at)).join(' ')
-    const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,0,false,,`
+    const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,${stock},,`
     return [
       `Product ${number},product-${number},<p>${text}</p>,,,Size,${toVariant('S')}`,
       `,,,,,,${toVariant('L')}`,
@@ -74,6 +89,7 @@ function generateCsv(count: number): string {
 /** One process of Vendure on SQLite. */
 export class Vendure implements Storefront {
   readonly http = new HttpClient()
+  readonly #admin: Session = { isAdmin: true }
   readonly #url: string
   readonly #pid: number
   readonly #products: number
@@ -84,17 +100,21 @@ export class Vendure implements Storefront {
     this.#products = products
   }
 
-  /** Installs and starts a shop with `products` products. Disposing of `cleanup` stops and deletes it. */
-  static async start(cleanup: AsyncDisposableStack, products: number): Promise<Vendure> {
+  /**
+   * Installs and starts a shop with `products` products. Disposing of `cleanup` stops and deletes it. With
+   * `smtpUrl`, it also charges tax and shipping, tracks stock, and confirms orders by e-mail.
+   */
+  static async start(cleanup: AsyncDisposableStack, products: number, smtpUrl?: string): Promise<Vendure> {
     const { path: cwd } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'souk-vendure-')))
     const { port } = cleanup.adopt(await claimBasePort(), ({ release }) => release())
     writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest))
-    writeFileSync(join(cwd, 'products.csv'), generateCsv(products))
+    writeFileSync(join(cwd, 'products.csv'), generateCsv(products, smtpUrl !== undefined))
     copyFileSync(join(import.meta.dirname, 'server.cjs'), join(cwd, 'server.cjs'))
+    const args = [String(port), ...(smtpUrl === undefined ? [] : [smtpUrl])]
     const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
     await promisify(execFile)('npm', ['install', ...flags], { cwd })
-    await promisify(execFile)(process.execPath, ['server.cjs', 'populate', String(port)], { cwd, env })
-    const server = spawn(process.execPath, ['server.cjs', 'serve', String(port)], {
+    await promisify(execFile)(process.execPath, ['server.cjs', 'populate', ...args], { cwd, env })
+    const server = spawn(process.execPath, ['server.cjs', 'serve', ...args], {
       cwd,
       env,
       stdio: ['pipe', 2, 2],
@@ -111,6 +131,8 @@ export class Vendure implements Storefront {
       async () => (await vendure.http.send(vendure.#url, '/health').catch(() => null)) !== null,
     )
     await vendure.readProduct(0)
+    const login = 'login(username: "admin", password: $password)'
+    await vendure.#administer(login, '$password: String!', { password: env.ADMIN_PASSWORD }, 'CurrentUser')
     return vendure
   }
 
@@ -143,7 +165,30 @@ export class Vendure implements Storefront {
   }
 
   async checkOut(number: number): Promise<void> {
-    const session = await this.fillCart(number, 1)
+    await this.#order(await this.fillCart(number, 1), number, 'state')
+  }
+
+  /** Orders two products as a new guest. Staff then settle the payment, and ship. */
+  async orderPayAndShip(number: number): Promise<void> {
+    const fields = 'state lines { id } payments { id }'
+    const { lines = [], payments = [] } = await this.#order(await this.fillCart(0, 2), number, fields)
+    await this.#administer('settlePayment(id: $id)', '$id: ID!', { id: payments[0]?.id }, 'Payment')
+    const tracking = [
+      { name: 'method', value: 'Parcel' },
+      { name: 'trackingCode', value: `T${number}` },
+    ]
+    const input = {
+      lines: lines.map(({ id }) => ({ orderLineId: id, quantity: 1 })),
+      handler: { code: 'manual-fulfillment', arguments: tracking },
+    }
+    const add = 'addFulfillmentToOrder(input: $input)'
+    const { id } = await this.#administer(add, '$input: FulfillOrderInput!', { input }, 'Fulfillment')
+    const ship = 'transitionFulfillmentToState(id: $id, state: "Shipped")'
+    await this.#administer(ship, '$id: ID!', { id }, 'Fulfillment')
+  }
+
+  /** Checks a cart out, and returns `fields` of the order. */
+  async #order(session: Session, number: number, fields: string): Promise<Result> {
     const customer = { emailAddress: `ada${number}@example.com`, firstName: 'Ada', lastName: 'Example' }
     const {
       name: fullName,
@@ -168,11 +213,14 @@ export class Vendure implements Storefront {
     )
     await this.#mutate(session, 'setOrderShippingMethod(shippingMethodId: [1])')
     await this.#mutate(session, 'transitionOrderToState(state: "ArrangingPayment")')
-    const { state } = await this.#mutate(
-      session,
-      'addPaymentToOrder(input: { method: "invoice", metadata: {} })',
-    )
-    if (state !== 'PaymentAuthorized') throw new Error(`an order of Vendure is ${state}`)
+    const pay = 'addPaymentToOrder(input: { method: "invoice", metadata: {} })'
+    const order = await this.#mutate(session, pay, '', {}, fields)
+    if (order.state !== 'PaymentAuthorized') throw new Error(`an order of Vendure is ${order.state}`)
+    return order
+  }
+
+  cpuMs(): number {
+    return readCpuMs(this.#pid)
   }
 
   privateMib(): number {
@@ -193,9 +241,15 @@ export class Vendure implements Storefront {
     return this.#request(session, query, variables)
   }
 
+  /** Runs a mutation of the Admin API, and returns the id of its result, which has the GraphQL `type`. */
+  #administer(call: string, declarations: string, variables: object, type: string): Promise<Result> {
+    const fields = `... on ${type} { id } ... on ErrorResult { errorCode message }`
+    return this.#request(this.#admin, `mutation (${declarations}) { ${call} { ${fields} } }`, variables)
+  }
+
   async #request(session: Session, query: string, variables: object): Promise<Result> {
     const headers = session.token === undefined ? {} : { authorization: `Bearer ${session.token}` }
-    const response = await this.http.expect(200, this.#url, '/shop-api', {
+    const response = await this.http.expect(200, this.#url, session.isAdmin ? '/admin-api' : '/shop-api', {
       method: 'POST',
       headers,
       json: { query, variables },

@@ -32,7 +32,7 @@ test.each(['--quick', '--print-only'])('%s leaves the report unchanged', (flag) 
 
 test('large needs no other tree, and only a whole run writes the report', () => {
   expect(parse('large')).toMatchObject({ names: [], writesReport: true, large: { orders: 1_000_000 } })
-  for (const flag of ['--quick', '--print-only', '--profile', '--orders 5000', '--phases join,removal'])
+  for (const flag of ['--quick', '--print-only', '--profile', '--phases join,removal'])
     expect(parse(`large ${flag}`)?.writesReport).toBe(false)
 })
 

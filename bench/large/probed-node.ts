@@ -38,10 +38,12 @@ setInterval(() => {
   const now = readClocks()
   const wallMs = now.atMs - last.atMs
   const turnMs = wallMs - (now.queuedMs - last.queuedMs)
-  if (turnMs > turnMsMax / 2) explain?.({ fromMs: last.atMs, toMs: now.atMs, turnMs, endedAtMs: Date.now() })
+  const cpuMs = now.cpuMs - last.cpuMs
+  if (turnMs > turnMsMax / 2)
+    explain?.({ fromMs: last.atMs, toMs: now.atMs, turnMs, cpuMs, endedAtMs: Date.now() })
   longest.wallMs = Math.max(longest.wallMs, wallMs)
   longest.turnMs = Math.max(longest.turnMs, turnMs)
-  longest.turnCpuMs = Math.max(longest.turnCpuMs, now.cpuMs - last.cpuMs)
+  longest.turnCpuMs = Math.max(longest.turnCpuMs, cpuMs)
   last = now
   if (now.atMs - longest.sinceMs < sampleMs) return
   const usage = {

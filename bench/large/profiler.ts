@@ -8,6 +8,7 @@ type Turn = {
   readonly fromMs: number
   readonly toMs: number
   readonly turnMs: number
+  readonly cpuMs: number
   readonly endedAtMs: number
 }
 
@@ -45,13 +46,13 @@ export function startProfiler(node: string, directory: string): (turn: Turn) => 
   session.post('Profiler.start')
   const write = (profile: Profiler.Profile): void => {
     const samples = listSamples(profile)
-    for (const { fromMs, toMs, turnMs, endedAtMs } of turns) {
+    for (const { fromMs, toMs, turnMs, cpuMs, endedAtMs } of turns) {
       const during = samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
       const stacks = [...Map.groupBy(during, ({ stack }) => stack)]
         .sort(([, one], [, other]) => other.length - one.length)
         .slice(0, stacksMax)
         .map(([stack, { length }]) => `${Math.round((100 * length) / during.length)}% ${stack}`)
-      const cause: Cause = { node, atMs: endedAtMs, turnMs, stacks }
+      const cause: Cause = { node, atMs: endedAtMs, turnMs, cpuMs, stacks }
       appendFileSync(join(directory, `${node}.causes`), `${JSON.stringify(cause)}\n`)
     }
   }

@@ -125,9 +125,10 @@ function countErrors(probes: string): number {
 
 function printCauses(probes: string, results: readonly PhaseResult[]): void {
   const causes = readLines<Cause>(probes, '*.causes').sort((one, other) => other.turnMs - one.turnMs)
-  for (const { node, atMs, turnMs, stacks } of causes.slice(0, printedCausesMax)) {
+  for (const { node, atMs, turnMs, cpuMs, stacks } of causes.slice(0, printedCausesMax)) {
     const phase = results.findLast(({ fromMs }) => fromMs <= atMs)?.name ?? 'start'
-    console.error([`${Math.round(turnMs)} ms on ${node} in ${phase}`, ...stacks].join('\n  '))
+    const title = `${Math.round(turnMs)} ms (CPU ${Math.round(cpuMs)} ms) on ${node} in ${phase}`
+    console.error([title, ...stacks].join('\n  '))
   }
 }
 

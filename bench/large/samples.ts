@@ -26,6 +26,7 @@ export type Cause = {
   readonly node: string
   readonly atMs: number
   readonly turnMs: number
+  readonly cpuMs: number
   readonly stacks: string[]
 }
 

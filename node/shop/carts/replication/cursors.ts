@@ -69,12 +69,12 @@ export class CartCursors {
     const { homes, members, selfId } = this.#context
     const { since = 0, members: placed = [] } = members.placements()[0] ?? {}
     const cursors = new Map<MemberId, Cursor>()
+    // A new member shares the pages of a hand-off that is under way, so that each cart is read only once.
+    const oldest = Math.min(before, ...this.byMember.values().map(({ handOff }) => handOff?.from ?? before))
     for (const { id } of placed.filter((member) => member.id !== selfId && member.capacity > 0)) {
       const { range, handOff } = getCursor(id)
-      cursors.set(id, {
-        range,
-        handOff: since === before ? handOff : this.#beginHandOff(handOff?.from ?? before),
-      })
+      const from = handOff?.from ?? (this.byMember.has(id) ? before : oldest)
+      cursors.set(id, { range, handOff: since === before ? handOff : this.#beginHandOff(from) })
     }
     this.byMember = cursors
     this.placement = since

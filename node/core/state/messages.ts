@@ -31,7 +31,7 @@ export const scrubRangeRpc = rpc('scrub-range', {
     table: text().max(100),
     after: z
       .array(z.union([text().max(2_000), z.number()]))
-      .max(8)
+      .max(16)
       .nullable(),
   }),
   response: z.object({ sample: z.object({ position: index, digest: digestSchema }).nullable() }),

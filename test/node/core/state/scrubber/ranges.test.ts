@@ -1,6 +1,7 @@
 /** Ranges of rows, and the verdict on their digests. */
 
 import { expect, test } from 'vitest'
+import { scrubRangeRpc } from '../../../../../node/core/state/messages.ts'
 import type { RowKey } from '../../../../../node/core/state/scrubber/ranges.ts'
 import { evaluateRange, type Round, type Sample } from '../../../../../node/core/state/scrubber/verdict.ts'
 import type { Digest, MemberId } from '../../../../../node/util/ids.ts'
@@ -24,6 +25,17 @@ test('every table can be read in ranges, without a scan or a sort', () => {
   }
   expect(plans).toHaveLength(shop.ranges.tables().length)
   expect(plans.filter((step) => !step.startsWith('SEARCH'))).toEqual([])
+})
+
+test('the key of every table fits into a request for a range', () => {
+  const requests = Object.entries(memoryStores().shop.layout.columns).map(([table, { key }]) => ({
+    format: 0,
+    scope: 'log',
+    table,
+    after: key,
+  }))
+  expect(requests).not.toEqual([])
+  expect(requests.filter((request) => !scrubRangeRpc.request.safeParse(request).success)).toEqual([])
 })
 
 test('ranges are bounded in rows and in bytes, and every row is in exactly one', () => {

@@ -3,7 +3,7 @@
 import { runCommand } from '../../node/core/state/apply.ts'
 import { application, type ShopStores } from '../../node/modules.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
-import { initialCheckoutSettings } from '../../node/shop/quotes/checkout-settings.ts'
+import { initialCheckoutSettings, unpaidLimitMax } from '../../node/shop/quotes/checkout-settings.ts'
 import type { Actor } from '../../node/util/actor.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { CommandId } from '../../node/util/ids.ts'
@@ -31,6 +31,8 @@ const settings = {
   country: 'US',
   // Otherwise the unpaid orders of the whole year would expire at the first start.
   payWithinHours: null,
+  // All shoppers of the run have one IP address, and none pays.
+  unpaidUnitsMax: unpaidLimitMax,
   seller: { name: 'Large Inc.', address: '1 Main Street', taxId: '', note: '' },
   taxRates: [taxRate('US', '8', { region: 'NY' })],
   shippingRates: [shippingRate('Parcel', 595)],

@@ -30,7 +30,7 @@ export const feed = defineScenario({
     repeatedMs: toFigure('of a repeated one'),
     soldOutMs: toFigure('after a variant has sold out'),
     repricedMs: toFigure('after a change of a price'),
-    plainMs: toFigure('repeated, without compression'),
+    plainMs: { name: 'repeated, without compression', unit: 'ms', ratio: noise.latency },
   },
   async run({ clusters, scale, alternate }) {
     const count = scale(productsPerFile)
@@ -50,6 +50,8 @@ export const feed = defineScenario({
       await sellOut(cluster, count)
       const soldOutMs = await download(cluster, 'gzip', 2)
       await putLamp(cluster)
+      // Indexing the change is no part of a download.
+      await cluster.waitForRest()
       const repricedMs = await download(cluster, 'gzip', 2)
       return { firstMs, repeatedMs, soldOutMs, repricedMs, plainMs: await download(cluster, 'identity', 2) }
     })

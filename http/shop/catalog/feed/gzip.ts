@@ -21,6 +21,8 @@ const options = { level: 3, finishFlush: constants.Z_SYNC_FLUSH }
 /** The magic number and the method deflate. There are no flags, no time and no operating system. */
 const header = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff)
 const emptyFinalBlock = Uint8Array.of(3, 0)
+/** A chunk has a few kilobytes, and a write to a socket costs more than copying them. */
+const chunksPerWrite = 16
 const zeros = new Uint8Array(32 * 1024)
 
 function extendByZeros(crc: number, sizeBytes: number): number {
@@ -51,14 +53,14 @@ export async function* joinPlain(chunks: AsyncIterable<Chunk>): AsyncGenerator<U
 export async function* joinGzip(chunks: AsyncIterable<Chunk>): AsyncGenerator<Uint8Array> {
   let crc = 0
   let totalBytes = 0
-  yield header
+  const unsent: Uint8Array[] = [header]
   for await (const { deflated, sizeBytes, crcDelta } of chunks) {
     crc = (extendByZeros(crc, sizeBytes) ^ crcDelta) >>> 0
     totalBytes += sizeBytes
-    yield deflated
+    if (unsent.push(deflated) >= chunksPerWrite) yield Buffer.concat(unsent.splice(0))
   }
   const trailer = Buffer.alloc(8)
   trailer.writeUInt32LE(crc)
   trailer.writeUInt32LE(totalBytes >>> 0, 4)
-  yield Buffer.concat([emptyFinalBlock, trailer])
+  yield Buffer.concat([...unsent, emptyFinalBlock, trailer])
 }

@@ -18,6 +18,8 @@ const readLength = { product: 500, variant: 100 }
  * shift all later segments.
  */
 const productsPerBoundary = 128
+/** The reader may decompress this many chunks in one step. */
+const chunksPerStep = 8
 /** What a segment's read set takes, in all and for each variant. */
 const readsSizeBytes = { segment: 3_000, variant: 50 }
 
@@ -92,9 +94,9 @@ export class FeedSegments {
   async *read(shop: AppContext): AsyncGenerator<Chunk> {
     for (let after: string | null = ''; after !== null;) {
       const { chunks, last }: Segment = await this.#get(shop, after)
-      for (const chunk of chunks) {
+      for (const [position, chunk] of chunks.entries()) {
+        if (position % chunksPerStep === chunksPerStep - 1) await this.#turns.run(setImmediate)
         yield chunk
-        await this.#turns.run(setImmediate)
       }
       after = last
     }

@@ -31,5 +31,6 @@ export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp 
     extensions,
   })
   if (theme !== null) httpApp.setTheme(theme)
+  httpApp.loadAssets()
   return httpApp
 }

@@ -134,6 +134,9 @@ export class ResponseFactory {
 
 type Page<Item, Cursor> = { readonly items: readonly Item[]; readonly next: Cursor | null }
 
+/** An order takes up to half a millisecond as CSV. */
+const itemsPerTurn = 25
+
 /**
  * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the
  * download starts, so that its failure still gets an error response.
@@ -146,7 +149,13 @@ export async function* formatPages<Item, Cursor>(
 ): AsyncGenerator<string> {
   yield header
   for (let page = first; ; page = await read(page.next)) {
-    yield page.items.map(format).join('')
+    for (let start = 0; start < page.items.length; start += itemsPerTurn) {
+      await setImmediate()
+      yield page.items
+        .slice(start, start + itemsPerTurn)
+        .map(format)
+        .join('')
+    }
     if (page.next === null) return
   }
 }

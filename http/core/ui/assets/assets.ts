@@ -127,6 +127,11 @@ export class Assets {
     this.#basePath = basePath
   }
 
+  /** Reads and minifies the built-in files, which would otherwise block the event loop at the first page. */
+  load(): void {
+    builtIn.getOrInsertComputed(this.#sources, readAssets)
+  }
+
   get #files(): Files {
     const revision = this.#look.revision()
     if (this.#cache?.revision !== revision)

@@ -25,7 +25,7 @@ function addFallbacks(css: string): string {
  * @throws If it has a syntax error.
  */
 export function lowerCss(filename: string, css: string): string {
-  // Loaded by the first page, so that it does not delay the start.
+  // Loaded on demand, because only a serving node needs it.
   const { transform, browserslistToTargets } = require('lightningcss') as typeof import('lightningcss')
   const code = Buffer.from(addFallbacks(css))
   const targets = browserslistToTargets(listOldestBrowsers())

@@ -8,7 +8,7 @@ import { Vendure, vendureVersion } from '../vendure/vendure.ts'
 import { fillCart, isDelivered, openMailServer, openShop, orderPayAndShip } from './real-orders.ts'
 
 /** The orders of each round. The first round is not measured. */
-const rounds = [40, 30, 30]
+const rounds = [60, 30, 30]
 const connections = 4
 const deliveryTimeoutMs = 120_000
 

@@ -25,7 +25,7 @@ const manifest = {
   private: true,
   dependencies: {
     '@vendure/core': vendureVersion,
-    '@vendure/email-plugin': vendureVersion,
+    '@vendure/email-plugin': '3.7.3',
     'better-sqlite3': '13.2.0',
   },
   overrides: { 'better-sqlite3': '$better-sqlite3' },

@@ -209,7 +209,8 @@ test('a repeated download is current, and renders only the segments that have ch
 test('no request makes the node render a segment twice, or changes the links', async () => {
   const { app, renders } = await startSegmentedShop()
   const forged = new Request(`http://evil.example${path}?new`, { headers: { 'accept-encoding': 'gzip' } })
-  const [packed, { text }] = await Promise.all([(await app.app.fetch(forged)).bytes(), fetchFrom(app, path)])
+  const response = await app.app.fetch(forged)
+  const [packed, { text }] = await Promise.all([response.bytes(), fetchFrom(app, path)])
   expect(gunzipSync(packed).toString() === text).toBe(true)
   expect(text.includes('evil')).toBe(false)
   expect(renders.mock.calls.flat()).toEqual([...new Set(renders.mock.calls.flat())])

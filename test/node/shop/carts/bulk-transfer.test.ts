@@ -113,7 +113,9 @@ test('two new members send each other no cart that their sender has confirmed', 
   const { cluster, users, sender } = await joinTwo(900)
   await cluster.waitFor('it has begun', () => getCopies(cluster).length > 0)
   await expectPlaced(cluster, users)
-  const others = cluster.sent.filter(({ from, request }) => from !== sender.id && /^cart-/.test(request.kind))
+  const others = cluster.sent.filter(
+    ({ from, request }) => from !== sender.id && request.kind.startsWith('cart-'),
+  )
   expect(others.map(({ request }) => request.kind)).toEqual([])
 })
 

@@ -133,7 +133,7 @@ const copyResultSchema = z.enum(['stored', 'absent', 'differs', 'refused'])
 export type CopyResult = z.infer<typeof copyResultSchema>
 
 const copyReceiptSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
-/** Names the rows that a `cart-copy` has inserted: the receiver's sequence numbers in (`after`, `through`]. */
+/** The rows that a `cart-copy` has inserted: the receiver's sequence numbers in (`after`, `through`]. */
 export type CopyReceipt = z.infer<typeof copyReceiptSchema>
 
 /**

@@ -4,8 +4,10 @@ import { backup } from './scenarios/backup.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { crawl } from './scenarios/crawl.ts'
 import { failover } from './scenarios/failover.ts'
+import { feed } from './scenarios/feed.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
 import { orderSearch } from './scenarios/order-search.ts'
+import { join } from './scenarios/join.ts'
 import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { realOrders } from './scenarios/real-orders.ts'
@@ -16,6 +18,7 @@ import { scaling } from './scenarios/scaling.ts'
 import { search } from './scenarios/search.ts'
 import { slowDisk } from './scenarios/slow-disk.ts'
 import { start } from './scenarios/start.ts'
+import { vendureOrders } from './scenarios/vendure-orders.ts'
 import { vendure } from './scenarios/vendure.ts'
 import { visit } from './scenarios/visit.ts'
 import { additions, orders } from './scenarios/writes.ts'
@@ -30,6 +33,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     start,
     'order-search': orderSearch,
     search,
+    'vendure-orders': vendureOrders,
     vendure,
     reads,
     rest,
@@ -38,9 +42,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     regions,
     'far-primary': farPrimary,
     catalog,
+    feed,
     'flash-sale': flashSale,
     backup,
     'backup-day': backupDay,
+    join,
     overload,
     'uneven-overload': unevenOverload,
     crawl,

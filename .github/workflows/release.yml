@@ -46,6 +46,7 @@ jobs:
           tar --extract --file "$ARCHIVE" --directory node --strip-components 1
           echo "$PWD/node/bin" >>"$GITHUB_PATH"
       - run: npm ci
+      - run: npm audit --omit=dev
       - run: npm run vitest -- test/processes/package.test.ts
       - run: npm run package -- --compression xz --node "$RUNNER_TEMP/node"
       - name: Install the package on the oldest and newest supported systems

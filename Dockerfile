@@ -9,6 +9,7 @@ RUN npm run package -- --no-tarball --no-deb
 FROM node:26-slim
 COPY --from=build /src/dist/bundle /usr/lib/souk
 COPY docs /usr/share/souk/docs
+COPY examples/extensions /usr/share/souk/examples/extensions
 RUN ln -s /usr/lib/souk/bin/souk /usr/bin/souk && install -d -o node -g node -m 700 /var/lib/souk /etc/souk
 USER node
 VOLUME /var/lib/souk

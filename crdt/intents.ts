@@ -32,6 +32,8 @@ const listLengthMax = 5_000
 const hashLengthMax = 128
 /** Longest note or address field. The HTTP API has stricter limits. */
 const textLengthMax = 4_000
+/** Longest JSON of an offer. It fits the largest one, even if each character is escaped. */
+export const offerLengthMax = 32_000
 /** Longest title of an order line: up to 255 characters each for the product and the variant. */
 export const titleLengthMax = 600
 
@@ -118,6 +120,7 @@ function parseTerms(value: unknown): OrderTerms {
     ...(raw['total'] === undefined ? {} : { total: parseCount(raw['total'], 'intent total') }),
     ...parseDetails(raw, ['shippingMethod', 'discountCode', 'paymentMethod', 'client']),
     availabilityIndex: parseCount(raw['availabilityIndex'], 'availability index'),
+    ...(raw['offer'] !== undefined && { offer: parseText(raw['offer'], 'offer', offerLengthMax) }),
   }
 }
 

@@ -39,6 +39,8 @@ export type OrderTerms = {
   readonly client?: string | undefined
   /** The log index of the last change in availability that the node with the request knew of. */
   readonly availabilityIndex: number
+  /** The JSON of what extensions have added to the quote. `orderIntentSchema` checks it. */
+  readonly offer?: string | undefined
 }
 
 /**

@@ -17,6 +17,8 @@ export type Extension = {
   readonly setup?: (souk: Souk) => void | Promise<void>
   /** Further payment providers. `souk/gateway` has their types. */
   readonly gateways?: readonly GatewayDefinition[]
+  /** What `shop.api` may do. Without it, every call fails. */
+  readonly role?: Role
 }
 
 /** The argument of `setup`. A mistake in a declaration throws, and stops the start. */
@@ -52,6 +54,22 @@ export type Souk = {
    * it is, so leave out nesting and `light-dark()`, which the oldest supported browsers lack.
    */
   readonly style: (css: string) => void
+  /**
+   * Adds fields to the add-to-cart form of the products for which `appliesTo` returns true, or of all. The
+   * rules of `page` apply to it. A value is stored in the line's metadata, under the key `EXTENSION.FIELD`.
+   */
+  readonly lineFields: (fields: ShopperFields, appliesTo?: (shop: Shop, product: Product) => boolean) => void
+  /** Like `lineFields`, for the checkout and the order's metadata. */
+  readonly checkoutFields: (
+    fields: ShopperFields,
+    appliesTo?: (shop: Shop, lines: readonly Line[]) => boolean,
+  ) => void
+  /**
+   * Takes part in each quote of the checkout, and runs once more for the order. If it throws, returns an
+   * invalid result or takes over three seconds, the merchant's own rates apply. With `refusalOnFailure`, the
+   * order is refused with that text instead.
+   */
+  readonly quote: (hook: QuoteHook, options?: { readonly refusalOnFailure?: Text }) => void
 }
 
 /** Reads the shop from this node's own data, which normally lags by under a second. */
@@ -86,6 +104,13 @@ export type Shop = {
   readonly listInvalid: <Of extends Fields>(records: Records<Of>) => InvalidRecord[]
   /** Writes a line to the node's log. Leave out secrets and personal data. */
   readonly log: (message: string, fields?: { readonly [name: string]: unknown }) => void
+  /**
+   * Returns a token for a URL, which every node can verify. Its holder can read `value`, which has up to 500
+   * bytes. It depends on the time, so use neither function on a cached page.
+   */
+  readonly sign: (purpose: string, value: string, lifetimeMs: number) => string
+  /** Returns a token's value, or null if it is forged, has expired, or has another purpose or extension. */
+  readonly verify: (purpose: string, token: string | undefined) => string | null
 }
 
 /** The shop, wherever the result is not cached. */
@@ -99,6 +124,27 @@ export type WritableShop = Shop & {
    * `too-many-requests`. If a route does not catch it, the response has the fitting status.
    */
   readonly write: <Result>(build: (batch: Batch) => Result) => Promise<Result>
+  /**
+   * Calls a JSON endpoint of the admin API within the process, like an API key with the extension's `role`.
+   * `path` is like `/api/admin/orders?limit=5`. Pass each value in it through `encodeURIComponent`.
+   * @throws For a status of 400 or more, an error with the `status`, the `code` and the whole `problem`.
+   */
+  readonly api: <Body = unknown>(
+    method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+    path: string,
+    options?: { readonly body?: unknown; readonly headers?: { readonly [name: string]: string } },
+  ) => Promise<ApiResponse<Body>>
+  /**
+   * Queues an e-mail in the shop's layout. Returns false, and queues nothing, if `to` is no address, e-mail
+   * is off, or the shop is a copy.
+   * @throws Like `write`.
+   */
+  readonly mail: (mail: Mail) => Promise<boolean>
+  /**
+   * Returns an order as it is now, or null. It needs no `role`, and does not check who is asking.
+   * @throws An error with the `code` `no-primary`.
+   */
+  readonly order: (id: string) => Promise<(Order & { readonly email: string | null }) | null>
 }
 
 /**
@@ -121,7 +167,7 @@ type OptionalField = { readonly isOptional?: boolean } & (
   | { readonly type: 'text'; readonly lengthMax?: number; readonly isMultiline?: boolean }
   | { readonly type: 'number'; readonly min?: number; readonly max?: number; readonly isWhole?: boolean }
   | { readonly type: 'choice'; readonly choices: { readonly [value: string]: Text } }
-  | { readonly type: 'handle' | 'day' | 'image' }
+  | { readonly type: 'handle' | 'day' | 'image' | 'email' }
 )
 /**
  * A field of a record or a form. These types are required, unless the field `isOptional`:
@@ -130,6 +176,7 @@ type OptionalField = { readonly isOptional?: boolean } & (
  * - `choice`: one of the keys of `choices`.
  * - `handle`: a part of a URL, of lowercase letters, digits and hyphens.
  * - `day`: such as `2027-01-31`.
+ * - `email`: one address. A record has it in lowercase, as `Shopper` does.
  * - `image`: the path of an uploaded image. The shop keeps the image as long as a record has it.
  *
  * These may be empty:
@@ -165,7 +212,7 @@ export type Stored<Of> = { readonly value: Of; readonly revision: number }
 /** A record that does not fit its declaration, with its fields as they are stored. */
 export type InvalidRecord = Stored<{ readonly [name: string]: unknown }> & { readonly id: string }
 
-/** A list of records. They must hold no personal data of shoppers, because erasure does not reach them. */
+/** A list of records. Without `personField`, they must hold no personal data of shoppers. */
 export type RecordsDefinition<Of extends Fields> = {
   /** Up to 19 lowercase letters, digits and hyphens. It is stored, so it never changes. */
   readonly name: string
@@ -176,6 +223,11 @@ export type RecordsDefinition<Of extends Fields> = {
   readonly countMax: number
   /** Set it if each record has a page at `PREFIX/ID`. When staff change an id, the old URL redirects. */
   readonly urlPrefix?: string
+  /**
+   * The required `email` field of the person whose record it is. The record is then exported and erased with
+   * that address, and the audit log gets none of its values.
+   */
+  readonly personField?: keyof Of & string
 }
 /** What `defineRecords` returns. */
 export type Records<Of extends Fields> = { readonly fields: Of }
@@ -193,6 +245,8 @@ export type HttpRequest = UrlParts & {
   readonly form: () => Promise<{ readonly [name: string]: string }>
   /** Aborts after 15 seconds, when the request fails. */
   readonly signal: AbortSignal
+  /** Returns the account that is logged in, or null for a guest. */
+  readonly shopper: () => Promise<Shopper | null>
 }
 /** Responds to a request. Null is a 404, and an error a 500. The status is 200 by default. */
 export type Handler = (shop: WritableShop, request: HttpRequest) => Reply | Promise<Reply>
@@ -200,6 +254,7 @@ export type Handler = (shop: WritableShop, request: HttpRequest) => Reply | Prom
 export type Reply =
   | ((Page | Json | File) & { readonly status?: number })
   | { readonly redirect: string }
+  | Download
   | null
 
 /** A page in the layout of the theme, or of the admin. Inline scripts and styles do not run. */
@@ -229,9 +284,20 @@ export type MenuItem = {
   readonly label: Text
 }
 /** Only a GET route without parameters can have a `menu` item. */
-export type AdminAccess = { readonly permission: Permission; readonly menu?: MenuItem }
+export type AdminAccess = {
+  readonly permission: Permission
+  readonly menu?: MenuItem
+  /** Makes a POST ask for a fresh login, and tells the owners of the records that it changes. */
+  readonly isSensitive?: boolean
+}
 /** What generated admin pages have in common. The label of `menu` is their heading. */
-export type AdminPages = { readonly menu: MenuItem; readonly read: Permission; readonly write: Permission }
+export type AdminPages = {
+  readonly menu: MenuItem
+  readonly read: Permission
+  readonly write: Permission
+  /** As in `AdminAccess`. */
+  readonly isSensitive?: boolean
+}
 /** The admin pages of a list of records, at `/admin/ext/NAME/` followed by the list's name. */
 export type AdminRecords<Of extends Fields> = AdminPages & {
   /** What messages call one record, such as "post". */
@@ -250,10 +316,10 @@ export type AdminForm<Of extends Fields> = AdminPages & {
 
 /** A part of a page that is not cached. The page waits for it for half a second. */
 export type PrivatePart<Data> = (shop: Shop, data: Data) => Content | Promise<Content>
-/** The places on Souk's pages. The first five can't be async, and the rules of `page` apply to them. */
+/** The places on Souk's pages. The rules of `page` apply to each that is no `PrivatePart`. */
 export type Slots = {
-  /** The product page, below the description. */
-  readonly product?: (shop: Shop, product: Product) => Content
+  /** The product page, below the description. `variant` is the id of the chosen one. */
+  readonly product?: (shop: Shop, product: Product, variant: string) => Content
   /** The head of the pages that are the same for everybody. */
   readonly head?: (shop: Shop) => Content
   /** Links at the end of the header's menu. */
@@ -270,6 +336,10 @@ export type Slots = {
   readonly adminOrder?: { readonly permission: Permission; readonly render: PrivatePart<Order> }
   /** The admin's first page, above the sales. */
   readonly dashboard?: { readonly permission: Permission; readonly render: PrivatePart<void> }
+  /** A product's card in a list, below its price. It is inside a link. */
+  readonly card?: (shop: Shop, product: Product) => Content
+  /** Further properties of the product's JSON-LD, such as schema.org's `aggregateRating`. */
+  readonly productData?: (shop: Shop, product: Product) => { readonly [name: string]: unknown } | null
 }
 
 /** A product. Amounts are in minor units. */
@@ -284,6 +354,7 @@ export type Product = {
   /** Its first image, for `shop.image`. */
   readonly image: string | null
   readonly variants: readonly {
+    readonly id: string
     readonly sku: string | null
     readonly title: string
     readonly price: number
@@ -296,6 +367,14 @@ export type Line = {
   readonly title: string
   readonly quantity: number
   readonly unitPrice: number
+  /** The id of the variant. */
+  readonly variant: string
+  /** The product's handle, or null if it was deleted. Like the next two, it comes from today's catalog. */
+  readonly product: string | null
+  /** Of one unit. */
+  readonly weightGrams: number | null
+  readonly requiresShipping: boolean
+  readonly fields: FieldValues
 }
 /** An order. It has no number until it is placed. docs/extending/api/orders.md lists the statuses. */
 export type Order = {
@@ -307,6 +386,9 @@ export type Order = {
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number
   readonly lines: readonly Line[]
+  /** Whether it is placed with nothing left to pay, and is not canceled, refunded or on hold. */
+  readonly isPaid: boolean
+  readonly fields: FieldValues
 }
 
 /**
@@ -321,3 +403,95 @@ export type ShopEvent = {
 }
 /** Handles an event. `signal` aborts when its time is up. */
 export type EventHandler = (shop: WritableShop, event: ShopEvent, signal: AbortSignal) => unknown
+
+/** The role of an API key (docs/extending/api/basics.md#api-keys). An extension can't be an owner. */
+export type Role = 'reader' | 'catalog' | 'packer' | 'accountant' | 'orders' | 'manager'
+/** A successful response of the admin API. Souk does not check that its JSON has the type `Body`. */
+export type ApiResponse<Body> = { readonly status: number; readonly body: Body; readonly etag: string | null }
+
+/** An account. Anybody can register any address, so trust `email` only if it `isVerified`. */
+export type Shopper = {
+  readonly id: string
+  readonly email: string
+  readonly name: string | null
+  readonly isVerified: boolean
+}
+
+/** A file that the browser saves. It is streamed, so it may take longer than the route's time limit. */
+export type Download = {
+  readonly download: Blob | ReadableStream<Uint8Array> | Uint8Array
+  readonly filename: string
+}
+
+/** An e-mail to a shopper. */
+export type Mail = {
+  /** A recipient gets one e-mail for each key within seven days, so a repeated call is harmless. */
+  readonly key: string
+  readonly to: string | null
+  /** Up to 200 characters. */
+  readonly subject: string
+  /** Up to 10,000 characters of plain text. A blank line starts a paragraph. */
+  readonly text: string
+  /** Up to 50 paths or URLs, which follow the text. A single one is a button. */
+  readonly links?: readonly { readonly label: string; readonly href: string }[]
+  /**
+   * The id of a paid order with the address `to`. Outside of a public route, it exempts the e-mail from the
+   * limits on unverified addresses.
+   */
+  readonly order?: string
+}
+
+/** Fields that a shopper fills in. A `text` has up to 500 characters. */
+export type ShopperFields = {
+  readonly [name: string]: { readonly label: Text; readonly hint?: Text } & (
+    | (OptionalField & { readonly type: 'text' | 'number' | 'choice' | 'day' | 'email' })
+    | { readonly type: 'boolean'; readonly isRequired?: boolean }
+  )
+}
+/** The valid values of the extension's own fields. An empty one is absent, and a checked box is `true`. */
+export type FieldValues = { readonly [name: string]: string | undefined }
+
+/** Returns what to change about a quote, or null for nothing. It must have no effects. */
+export type QuoteHook = (
+  shop: Shop,
+  request: QuoteRequest,
+) => QuoteResult | null | Promise<QuoteResult | null>
+/** A cart, and what its shopper has entered so far. Amounts are in minor units. */
+export type QuoteRequest = {
+  readonly lines: readonly Line[]
+  /** The sum of the lines, before any discount. */
+  readonly subtotal: number
+  readonly currency: string
+  /** The recipient. Any part may be missing, also in an order by the API. */
+  readonly address: {
+    readonly [Part in 'country' | 'region' | 'postalCode' | 'city' | 'address' | 'company' | 'vatId']:
+      | string
+      | undefined
+  }
+  /** The values of `checkoutFields`. */
+  readonly fields: FieldValues
+  readonly shopper: () => Promise<Shopper | null>
+  /** Aborts when the time is up. */
+  readonly signal: AbortSignal
+}
+/** What a hook changes about a quote. */
+export type QuoteResult = {
+  /** Up to 20 methods, after the merchant's. In a shop without rates, an empty list refuses a parcel. */
+  readonly shipping?: readonly ShippingOption[]
+  /** Leaves out the merchant's own deliveries, which then apply only if the hook fails. Needs `shipping`. */
+  readonly replacesRates?: boolean
+  /** Charges no tax, except for a pickup at the shop. Invoices print the `note`, of up to 300 characters. */
+  readonly taxExemption?: { readonly note: string }
+  /** Refuses the order, and tells the shopper why. */
+  readonly refusal?: Text
+}
+/** A carrier's service, or one of its pickup points. An erasure keeps it, so leave out personal data. */
+export type ShippingOption = {
+  /** Up to 80 characters. Shoppers choose by it, so it must be unique, and the same in each quote. */
+  readonly name: string
+  /** Your id of it, up to 100 characters. The API has it as the order's `shipping.code`. */
+  readonly code: string
+  /** A whole number of minor units. It includes tax if the shop's prices do. */
+  readonly price: number
+  readonly deliveryDays?: { readonly min: number; readonly max: number }
+}

@@ -9,7 +9,7 @@ export type Role = (typeof roles)[number]
 
 /** An authenticated staff member or integration. `name` appears in change histories. */
 export type Staff = {
-  readonly kind: 'person' | 'key' | 'admin-token'
+  readonly kind: 'person' | 'key' | 'admin-token' | 'extension'
   /** The id of the person or the API key, which is never reused. It is `admin` for the admin token. */
   readonly id: string
   readonly name: string

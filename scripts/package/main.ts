@@ -57,7 +57,10 @@ for (const path of typings) {
 console.log(program)
 
 if (flags.tarball) {
+  // The Debian package and the image have them beside the documentation.
+  cpSync(join(root, 'examples/extensions'), join(program, 'examples/extensions'), { recursive: true })
   execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', out], { cwd: program })
+  rmSync(join(program, 'examples'), { recursive: true })
   console.log(join(out, `souk-${version}.tgz`))
 }
 if (flags.deb) {

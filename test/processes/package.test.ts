@@ -168,6 +168,9 @@ test.each([
   const directory = createProject(name)
   await run(directory, 'npm', ...args, tarball)
   await expectTypings(directory, true)
+  expect(globSync('*.ts', { cwd: join(directory, 'node_modules/souk/examples/extensions') })).toContain(
+    'reviews.ts',
+  )
   await expectWorkingShop(directory, join(directory, 'node_modules/.bin/souk'))
 })
 

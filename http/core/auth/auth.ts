@@ -196,6 +196,9 @@ export class Authenticator {
    * @throws `forbidden` for a cross-site write that relies on the cookie (CSRF).
    */
   authenticate(context: Context): Credentials {
+    // Only a request that this process makes has it.
+    const own = (context.env as { readonly staff?: Staff } | undefined)?.staff
+    if (own !== undefined) return { kind: 'staff', staff: own }
     const token = readBearerToken(context)
     if (token !== undefined) {
       if (token === null) return { kind: 'invalid' }

@@ -12,7 +12,14 @@ import { LruMap } from '../../../node/util/lru.ts'
 import { sessionLifetimeMs } from '../limits.ts'
 
 /** The purposes of tokens, each with its version prefix. */
-const versions = { session: 's1', payment: 'p1', order: 'o1', password: 'w1', staff: 'a1' } as const
+const versions = {
+  session: 's1',
+  payment: 'p1',
+  order: 'o1',
+  password: 'w1',
+  staff: 'a1',
+  extension: 'x1',
+} as const
 type Label = keyof typeof versions
 
 /** Signs and verifies with the cluster's keyring. Signatures are base64url. */

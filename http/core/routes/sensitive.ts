@@ -37,7 +37,8 @@ const getWrites = defineService(({ node }) => {
  * @throws `forbidden` for an API key's change while a restored staff list is unconfirmed
  */
 export function markSensitive({ shop, context, staff }: Visit): void {
-  if (staff.kind === 'key' && !['GET', 'HEAD'].includes(context.req.method) && shop.people.needsReview())
+  const isProgram = staff.kind === 'key' || staff.kind === 'extension'
+  if (isProgram && !['GET', 'HEAD'].includes(context.req.method) && shop.people.needsReview())
     throw new SoukError(
       'forbidden',
       'the shop was restored, so an owner or the admin token must first confirm the staff list',

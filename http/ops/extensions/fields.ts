@@ -2,10 +2,13 @@
 
 import { html } from 'hono/html'
 import { z } from 'zod'
-import type { Field, Fields } from '../../../node/extension.ts'
+import type { Field, Fields, ShopperFields } from '../../../node/extension.ts'
+import { toComparableEmail } from '../../../node/util/email.ts'
 import { text } from '../../../node/util/id-schemas.ts'
 import { parseImageUrl } from '../../../node/util/image.ts'
+import { metadataValueLengthMax } from '../../../node/util/metadata.ts'
 import type { AppContext } from '../../core/context.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
 import { hidden } from '../../core/ui/components.ts'
 import { checkbox, field as fieldHtml } from '../../core/ui/forms/fields.ts'
 import { Input, Invalid, type Inputs } from '../../core/ui/forms/input.ts'
@@ -17,10 +20,12 @@ import { productsInput } from '../../shop/catalog/admin/products-input.ts'
 import { getUploader, imageTypes } from '../../shop/images/uploads.ts'
 import { textSchema, translate } from './content.ts'
 
-const lengthsMax = { text: 255, handle: 100, richText: 100_000 }
+/** The default length limits of fields, in characters. */
+export const lengthsMax = { text: 255, handle: 100, richText: 100_000 }
 const productsMax = 1_000
 const handlePattern = /^[a-z0-9]+(-[a-z0-9]+)*$/
-const decimalPattern = /^-?\d+(\.\d+)?$/
+/** A number as a field's text has it. */
+export const decimalPattern = /^-?\d+(\.\d+)?$/
 
 const labels = { label: textSchema, hint: textSchema.optional() }
 const optional = { ...labels, isOptional: z.boolean().optional() }
@@ -43,15 +48,16 @@ const fieldSchema = z.discriminatedUnion('type', [
     type: z.literal('choice'),
     choices: z.record(z.string().min(1), textSchema),
   }),
-  z.strictObject({ ...optional, type: z.enum(['handle', 'day', 'image']) }),
+  z.strictObject({ ...optional, type: z.enum(['handle', 'day', 'image', 'email']) }),
   z.strictObject({ ...labels, type: z.enum(['boolean', 'richText', 'products']) }),
 ])
+const nameSchema = z.string().regex(/^[a-z][a-zA-Z0-9]{0,39}$/)
 /** The names of the controls that every admin form has. */
 const reservedNames = ['revision', 'remove']
 
 /** Validates the declaration of fields. */
 export const fieldsSchema = z
-  .record(z.string().regex(/^[a-z][a-zA-Z0-9]{0,39}$/), fieldSchema, {
+  .record(nameSchema, fieldSchema, {
     error: ({ code }) =>
       code === 'invalid_key' ? 'a name such as postalCode, of letters and digits' : undefined,
   })
@@ -60,6 +66,19 @@ export const fieldsSchema = z
     (fields) => Object.values(fields).filter(({ type }) => type === 'products').length <= 1,
     'only one field has the type products',
   ) as z.ZodType<Fields>
+
+const [textField, numberField, choiceField] = fieldSchema.options
+/** Validates the declaration of fields that a shopper fills in. */
+export const shopperFieldsSchema = z.record(
+  nameSchema,
+  z.discriminatedUnion('type', [
+    textField.extend({ lengthMax: z.int().min(1).max(metadataValueLengthMax).optional() }),
+    numberField,
+    choiceField,
+    z.strictObject({ ...optional, type: z.enum(['day', 'email']) }),
+    z.strictObject({ ...labels, type: z.literal('boolean'), isRequired: z.boolean().optional() }),
+  ]),
+) as z.ZodType<ShopperFields>
 
 /** Returns the schema of a field's type, and the stricter one with its limits. */
 function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
@@ -77,6 +96,8 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
       const { min = -Number.MAX_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, isWhole = false } = field
       return [z.number(), (isWhole ? z.int() : z.number()).min(min).max(max)]
     }
+    case 'email':
+      return [z.string(), emailField.transform(toComparableEmail)]
     case 'day':
       return [z.iso.date(), z.iso.date()]
     case 'choice':
@@ -173,6 +194,8 @@ function toInput(input: InputTypes, shop: AppContext, field: Field, name: string
     }
     case 'number':
       return orNull(numberInput(input.text(label, { ...options, lengthMax: 40 }), shop.i18n.locale, field))
+    case 'email':
+      return orNull(input.email(label, options))
     case 'day':
       return orNull(input.day(label, options))
     case 'choice': {

@@ -57,7 +57,7 @@ export function recordsPages(
   options: AdminRecords<Fields>,
 ): Page[] {
   const { fields, idField, typed, untyped, writeSchema } = list
-  const { read, write, columns } = options
+  const { read, write, columns, isSensitive = false } = options
   const title = toAdminText(options.menu.label)
   const noun = toAdminText(options.noun)
   const addPath = `${listPath}/new`
@@ -83,6 +83,7 @@ export function recordsPages(
       listPath,
       read,
       write,
+      isSensitive,
       limits: findLimits(fields),
     },
     noun,
@@ -110,10 +111,10 @@ export function recordsPages(
 
 /** Returns the routes that show and save a form. */
 export function formPages(scope: Scope, path: string, form: AdminForm<Fields>): Page[] {
-  const { fields, read, write } = form
+  const { fields, read, write, isSensitive = false } = form
   const title = toAdminText(form.menu.label)
   return editPages({
-    route: { path, read, write, limits: findLimits(fields) },
+    route: { path, read, write, isSensitive, limits: findLimits(fields) },
     noun: title,
     load({ shop }) {
       try {

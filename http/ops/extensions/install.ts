@@ -15,14 +15,17 @@ import type { Page } from '../../core/routes/page.ts'
 import type { Fill } from '../../core/slots.ts'
 import type { AssetSource } from '../../core/ui/assets/sources.ts'
 import type { MenuItem as AdminMenuItem } from '../../core/ui/layouts/parts.ts'
+import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
 import { formPages, recordsPages } from './forms.ts'
 import { scopeGateway } from './gateways.ts'
+import { toQuoteFill } from './quote.ts'
 import { ExtensionRecords, requireRecords } from './records.ts'
 import { cachedRoute, functionSchema, handledRoute, permissionSchema } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createWritableShop } from './shop.ts'
+import { createFieldDeclarers } from './shopper-fields.ts'
 import { toFills } from './slots.ts'
 
 const apiVersion = 1
@@ -30,6 +33,7 @@ const apiVersion = 1
 const extensionSchema = z.strictObject({
   apiVersion: z.literal(apiVersion),
   name: z.string().regex(extensionNamePattern, 'up to 20 lowercase letters, digits and hyphens'),
+  role: roleSchema.optional(),
   setup: functionSchema.optional(),
   gateways: z.array(z.object({ id: z.string(), create: functionSchema })).optional(),
 })
@@ -42,9 +46,18 @@ const menuSchema = z.strictObject({
   section: z.enum(['orders', 'products', 'customers', 'finances', 'store', 'settings']),
   label: textSchema,
 })
-const pagesSchema = z.strictObject({ menu: menuSchema, read: permissionSchema, write: permissionSchema })
+const pagesSchema = z.strictObject({
+  menu: menuSchema,
+  read: permissionSchema,
+  write: permissionSchema,
+  isSensitive: z.boolean().default(false),
+})
 const formSchema = pagesSchema.extend({ fields: fieldsSchema, load: functionSchema, save: functionSchema })
-const accessSchema = z.strictObject({ permission: permissionSchema, menu: menuSchema.optional() })
+const accessSchema = z.strictObject({
+  permission: permissionSchema,
+  menu: menuSchema.optional(),
+  isSensitive: z.boolean().optional(),
+})
 
 /** An extension that is ready to be served. */
 export type InstalledExtension = LoadedExtension & {
@@ -112,10 +125,11 @@ class Declarations {
         this.#add(formPages(scope, path, form as never), path, form.menu)
       },
       adminRoute: (method, given, access, handle) => {
-        const { permission, menu } = parse(`adminRoute ${given}`, accessSchema, access)
+        const { permission, menu, isSensitive = false } = parse(`adminRoute ${given}`, accessSchema, access)
         parse(`adminRoute ${given}`, functionSchema, handle)
         const path = this.#toAdminPath(given)
-        const spec = { method: parse('the method', methodSchema, method), path, permission }
+        const spec = { method: parse('the method', methodSchema, method), path, permission, isSensitive }
+        if (isSensitive && spec.method === 'get') throw new Error(`${path}: only a POST can be sensitive`)
         this.#add([handledRoute(scope, spec, handle)], path, menu)
       },
       fill: (slots) => void this.fills.push(...toFills(scope, slots)),
@@ -127,6 +141,8 @@ class Declarations {
       },
       style: (css) =>
         void this.assets.push({ name: 'shop.css', files: [], text: parse('style', cssSchema, css) }),
+      ...createFieldDeclarers(scope, this.fills),
+      quote: (hook, options) => void this.fills.push(toQuoteFill(scope, hook, options)),
     }
     const guarded = Object.entries(declarers).map(([name, declare]) => [
       name,
@@ -188,7 +204,7 @@ export async function installExtension(
   const { exported, url, hash } = await runInScope(scope, load)
   const extension = checkExport(exported, earlier)
   const { name } = extension
-  Object.assign(scope, { name, url })
+  Object.assign(scope, { name, url, role: extension.role })
   const listSegments = (routes: Feature['routes'], owner: string) =>
     routes.map(({ path }) => [toFirstSegment(path), owner] as const)
   const owners = new Map([

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { RecordKind } from '../../../node/api.ts'
 import type { Fields } from '../../../node/extension.ts'
 import { defineRecords } from '../../../node/shop/records/kind.ts'
+import { currentActor } from '../../core/auth/actor.ts'
 import { parse } from './content.ts'
 import { fieldsSchema, mapFields, toSchema } from './fields.ts'
 
@@ -15,6 +16,7 @@ const definitionSchema = z
     name: z.string().regex(/^[a-z][a-z0-9-]{0,18}$/, 'up to 19 lowercase letters, digits and hyphens'),
     fields: fieldsSchema,
     idField: z.string(),
+    personField: z.string().optional(),
     countMax: z.int().min(1).max(10_000),
     urlPrefix: z
       .string()
@@ -27,6 +29,27 @@ const definitionSchema = z
     if (id?.type === 'text' && (id.lengthMax ?? 0) > 255) return false
     return (id?.type === 'handle' || id?.type === 'text') && id.isOptional !== true
   }, 'idField names a required field of the type handle, or text with up to 255 characters')
+  .refine(({ fields, personField }) => {
+    const person = fields[personField ?? '']
+    return personField === undefined || (person?.type === 'email' && person.isOptional !== true)
+  }, 'personField names a required field of the type email')
+  // An erasure reaches neither the ids in redirects and logs, nor the files of images.
+  .refine(({ fields, idField, personField, urlPrefix }) => {
+    const hasImages = Object.values(fields).some(({ type }) => type === 'image' || type === 'richText')
+    return personField === undefined || (fields[idField]?.type === 'handle' && !urlPrefix && !hasImages)
+  }, 'personal records have an id of the type handle, and no urlPrefix, image or richText')
+
+/** Makes a kind personal. The audit log gets only the changes of staff, with neither ids nor values. */
+function toPersonal(kind: RecordKind<Row, Row>, personField: string): RecordKind<Row, Row> {
+  return {
+    ...kind,
+    getOwner: (value) => value[personField] as string,
+    describe(before, after) {
+      if (currentActor()?.kind === 'extension') return []
+      return kind.describe(before, after).map(({ action }) => ({ action, subject: '', changes: [] }))
+    },
+  }
+}
 
 /** A list that an extension has declared. */
 export class ExtensionRecords {
@@ -43,7 +66,7 @@ export class ExtensionRecords {
 
   /** @throws Error if the definition is invalid. */
   constructor(extension: string, definition: unknown) {
-    const { name, fields, idField, countMax, urlPrefix } = parse(
+    const { name, fields, idField, personField, countMax, urlPrefix } = parse(
       'defineRecords',
       definitionSchema,
       definition,
@@ -71,7 +94,8 @@ export class ExtensionRecords {
     this.idField = idField
     this.urlPrefix = urlPrefix
     this.typed = define(z.object(mapFields(fields, (field) => toSchema(field, 'read'))))
-    this.untyped = define(z.looseObject(mapFields(fields, () => z.unknown().optional())))
+    const untyped = define(z.looseObject(mapFields(fields, () => z.unknown().optional())))
+    this.untyped = personField === undefined ? untyped : toPersonal(untyped, personField)
     this.writeSchema = z
       .strictObject(mapFields(fields, (field) => toSchema(field, 'write')))
       // A browser would resolve these in the URL of the record's form.

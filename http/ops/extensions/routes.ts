@@ -5,6 +5,7 @@ import { z } from 'zod'
 import type { Handler, Permission, Souk, UrlParts } from '../../../node/extension.ts'
 import { handlerTimeoutMs } from '../../../node/ops/extensions/port.ts'
 import { isSoukError, SoukError } from '../../../node/util/errors.ts'
+import { isSessionToken } from '../../core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { decodeText, readBody } from '../../core/routes/input.ts'
@@ -22,7 +23,7 @@ import { fullImageUrl } from '../../core/ui/image.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import { parse, requireSync, toHtml } from './content.ts'
 import { runInScope, type Scope } from './scope.ts'
-import { createShop, createWritableShop } from './shop.ts'
+import { createShop, createWritableShop, findShopper } from './shop.ts'
 
 const bodySizeBytesMax = 64 * 1024
 
@@ -50,6 +51,14 @@ const replySchemas = {
   redirect: z.object({ redirect: z.string().regex(/^(\/(?![/\\])|https?:\/\/)\P{Cc}*$/u) }),
   json: z.object({ status, json: z.unknown() }),
   type: z.object({ status, type: z.string().regex(/^[ -~]+$/), text: z.unknown() }),
+  download: z.object({
+    download: z.union([
+      z.instanceof(Blob),
+      z.instanceof(ReadableStream<Uint8Array>),
+      z.instanceof(Uint8Array),
+    ]),
+    filename: z.string().min(1).max(255),
+  }),
   title: z.object({
     status,
     title: z.string(),
@@ -154,7 +163,31 @@ export function cachedRoute(scope: Scope, path: string, render: Parameters<Souk[
   return { ...page, hasPage }
 }
 
-function toRequest(context: Context, signal: AbortSignal): Parameters<Handler>[1] {
+/** An attachment of an unknown type, so that no browser runs it at the shop's origin. */
+function toDownload({ responses }: AppContext, reply: unknown): Response {
+  const { download, filename } = parse('the reply', replySchemas.download, reply)
+  const body = download instanceof Uint8Array ? new Blob([download]) : download
+  // RFC 8187 allows fewer characters than a URL does.
+  const name = encodeURIComponent(filename.toWellFormed()).replace(
+    /['()*]/g,
+    (one) => `%${Buffer.from(one).toHex()}`,
+  )
+  const ascii = filename.replace(/[^\w .-]/g, '_')
+  return responses.raw(body instanceof Blob ? body.stream() : body, 200, {
+    'Content-Type': 'application/octet-stream',
+    'Content-Disposition': `attachment; filename="${ascii}"; filename*=UTF-8''${name}`,
+    ...(body instanceof Blob && { 'Content-Length': String(body.size) }),
+  })
+}
+
+function findUser({ auth }: AppContext, context: Context) {
+  const token = context.req.header('authorization')?.replace(/^Bearer +/i, '')
+  if (token !== undefined && !isSessionToken(token)) return undefined
+  const credentials = auth.tryAuthenticate(context)
+  return credentials.kind === 'session' ? credentials.claims.user : undefined
+}
+
+function toRequest(shop: AppContext, context: Context, signal: AbortSignal): Parameters<Handler>[1] {
   return {
     params: context.req.param(),
     query: context.req.query(),
@@ -162,20 +195,25 @@ function toRequest(context: Context, signal: AbortSignal): Parameters<Handler>[1
     text: async () => decodeText(await readBody(context), 'the body'),
     form: () => readForm(context),
     signal,
+    shopper: () => findShopper(shop, findUser(shop, context)),
   }
 }
+
+type HandledSpec = { method: 'get' | 'post'; path: string; permission?: Permission; isSensitive?: boolean }
 
 /** Returns a route that is not cached. With a `permission`, it is for staff. */
 export function handledRoute(
   scope: Scope,
-  { method, path, permission }: { method: 'get' | 'post'; path: string; permission?: Permission },
+  { method, path, permission, isSensitive = false }: HandledSpec,
   handle: Handler,
 ): Page {
   const respond = async ({ shop, context }: AppRequest): Promise<View | Response> => {
     const own = createWritableShop(shop, scope, permission === undefined ? context : 'staff')
     try {
-      const run = (signal: AbortSignal) => handle(own, toRequest(context, signal))
-      const result = toResult(await withDeadline(scope, handlerTimeoutMs, run))
+      const run = (signal: AbortSignal) => handle(own, toRequest(shop, context, signal))
+      const reply = await withDeadline(scope, handlerTimeoutMs, run)
+      if (reply instanceof Object && 'download' in reply) return toDownload(shop, reply)
+      const result = toResult(reply)
       if ('redirect' in result) return seeOther(shop, result.redirect)
       if (!('type' in result)) return result
       return shop.responses.raw(result.body || null, result.status, { 'Content-Type': result.type })
@@ -184,7 +222,7 @@ export function handledRoute(
     }
   }
   if (permission !== undefined)
-    return adminPage(permission)[method](path, { bodySizeBytesMax, isUnlisted: true }, respond)
+    return adminPage(permission)[method](path, { bodySizeBytesMax, isSensitive, isUnlisted: true }, respond)
   const facts = { cost: costs.remote, isDeferrable: method === 'get', bodySizeBytesMax }
   return { ...publicRoutes[method](path, facts, respond), hasPage: () => true }
 }

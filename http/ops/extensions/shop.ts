@@ -2,32 +2,43 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { Batch, Line, Order, Product, Shop, WritableShop } from '../../../node/extension.ts'
+import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '../../../node/extension.ts'
 import type { Product as StoredProduct } from '../../../node/shop/catalog/product.ts'
 import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
-import { getLedger } from '../../../node/shop/orders/ledger/ledger.ts'
+import { getLedger, isSale } from '../../../node/shop/orders/ledger/ledger.ts'
+import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { toComparableEmail } from '../../../node/util/email.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import type { Handle } from '../../../node/util/ids.ts'
+import { type Handle, isGuest, type UserId, type VariantId } from '../../../node/util/ids.ts'
 import { findImageNames } from '../../../node/util/image.ts'
+import type { Metadata } from '../../../node/util/metadata.ts'
 import { trackValue } from '../../../node/util/read-set.ts'
+import { noPrimary } from '../../../node/util/timing.ts'
 import { actingAs, currentActor } from '../../core/auth/actor.ts'
 import { type AppContext, defineService } from '../../core/context.ts'
 import { check } from '../../core/routes/input.ts'
+import { computeClientId } from '../../core/server/client-ip.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { getAdminLanguage } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { productImage } from '../../core/ui/image.ts'
+import { readFields } from '../../shop/carts/fields.ts'
 import { productPath } from '../../shop/catalog/paths.ts'
+import { callApi } from './api.ts'
 import { requireSync, template, translate } from './content.ts'
+import { findOrder, queueMail } from './mail.ts'
 import { type ExtensionRecords, requireRecords, type Row } from './records.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
+import { createTokens } from './tokens.ts'
 
 /** Every time zone's offset is a multiple of this. */
 const quarterHourMs = 900_000
 
 /** A public route's write counts once more against its rate limit for each of these. */
 const chargedLength = 1_024
+/** An e-mail counts as this many writes, so that one IP address can't fill the queue within its lifetime. */
+const chargedPerMail = 40
 /** An extension may pass on what it has parsed from a request, whatever its type. */
 const keySchema = z.string().default('')
 
@@ -53,6 +64,7 @@ function freeze<Value extends object>(value: Value): Value {
 export function toProduct({ node }: AppContext, product: StoredProduct): Product {
   const { handle, title, vendor, category, tags, images } = product
   const variants = product.variants.map((variant) => ({
+    id: variant.id,
     sku: variant.sku,
     title: variant.title,
     price: variant.price.amount,
@@ -65,16 +77,58 @@ export function toProduct({ node }: AppContext, product: StoredProduct): Product
   return { handle, title, path: productPath(handle), vendor, category, tags: [...tags], image, variants }
 }
 
-/** Returns the lines of a cart or an order as an extension sees them. */
-export function toLines(lines: readonly Line[]): Line[] {
-  return lines.map(({ sku, title, quantity, unitPrice }) => ({ sku, title, quantity, unitPrice }))
+type StoredLine = Pick<Line, 'sku' | 'title' | 'quantity' | 'unitPrice'> & {
+  readonly variant: VariantId
+  readonly metadata?: Metadata | undefined
 }
 
-/** Returns an order as an extension sees it, without personal data. */
-export function toOrder(order: OrderRecord): Order {
+/** Returns the lines of a cart or an order as the extension `name` sees them. */
+export function toLines(shop: AppContext, name: string, lines: readonly StoredLine[]): Line[] {
+  const { catalog, quotes } = shop.node
+  return lines.map(({ variant, sku, title, quantity, unitPrice, metadata }) => ({
+    sku,
+    title,
+    quantity,
+    unitPrice,
+    variant,
+    product: catalog.variant(variant)?.handle ?? null,
+    weightGrams: quotes.weightGrams(variant),
+    requiresShipping: quotes.requiresShipping({ items: [{ variant }] }),
+    fields: readFields(shop, 'line', name, metadata),
+  }))
+}
+
+/** Returns an order as the extension `name` sees it, without its contact. */
+export function toOrder(shop: AppContext, name: string, order: OrderRecord): Order {
   const { id, number, status } = order
   const { total, lines } = getCurrent(order)
-  return { id, number, status, total, balance: getLedger(order).balance, lines: toLines(lines) }
+  const { balance } = getLedger(order)
+  return {
+    id,
+    number,
+    status,
+    total,
+    balance,
+    lines: toLines(shop, name, lines),
+    isPaid: isSale(status) && balance <= 0 && (order.holds ?? []).length === 0,
+    fields: readFields(shop, 'checkout', name, getStaffMetadata(order)),
+  }
+}
+
+/**
+ * Returns a user's account as an extension sees it, or null for a guest.
+ * @throws `no-primary`
+ */
+export async function findShopper({ node }: AppContext, user: UserId | undefined): Promise<Shopper | null> {
+  if (user === undefined || isGuest(user)) return null
+  const { email, name, isEmailVerified } = (await runOutsideScope(() => node.users.describe(user))).user
+  if (email === undefined) throw noPrimary('no primary is known')
+  return {
+    id: user,
+    email: toComparableEmail(email),
+    name: name ?? null,
+    isVerified: isEmailVerified === true,
+  }
 }
 
 /** Returns the shop for the extension `name`. `locale` is by default that of the storefront. */
@@ -101,12 +155,11 @@ export function createShop(shop: AppContext, name: string, locale = shop.i18n.lo
       return found && { value: freeze(found.value) as never, revision: found.revision }
     },
     list(list, filter) {
-      const { typed, idField } = requireRecords(list)
-      const ids =
-        filter && new Set(records.listIdsWithProduct(typed, check(keySchema, filter.product, 'product')))
-      // Most products have no record, and their pages then need not follow the whole list.
-      const all = ids?.size === 0 ? [] : records.list(typed)
-      return all.filter((one) => ids?.has(one[idField] as string) ?? true).map(freeze) as never
+      const { typed } = requireRecords(list)
+      const found = filter
+        ? records.listWithProduct(typed, check(keySchema, filter.product, 'product'))
+        : records.list(typed)
+      return found.map(freeze) as never
     },
     listInvalid(list) {
       const { typed, untyped } = requireRecords(list)
@@ -116,6 +169,7 @@ export function createShop(shop: AppContext, name: string, locale = shop.i18n.lo
       })
     },
     log: (message, fields) => shop.logger.info({ extension: name, fields }, message),
+    ...createTokens(shop, name),
   }
 }
 
@@ -143,14 +197,17 @@ function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row =
 
 /**
  * Like `createShop`, with writes. For a request of `staff`, it has their language and their name in the audit
- * log. Otherwise the log names the extension. For a public request, pass that, so that it limits the writes.
+ * log. Otherwise the log names the extension. For a public request, pass that: its writes are limited, and
+ * those of records stay out of the audit log, which anybody could otherwise fill.
  */
 export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' | Context): WritableShop {
   const { name } = scope
   const isStaff = by === 'staff'
   const actor = (isStaff ? currentActor() : undefined) ?? { kind: 'extension', name }
+  const visit = isStaff ? undefined : by
+  const admit = () => (visit === undefined ? null : admitWrite(shop, visit))
   const write = async <Result>(build: (batch: Batch) => Result): Promise<Result> => {
-    const charge = isStaff || by === undefined ? null : admitWrite(shop, by)
+    const charge = admit()
     const commit = () =>
       shop.node.records.write((batch) => {
         // Each attempt is a log entry, even without changes.
@@ -170,7 +227,23 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
         }
         return runInScope(scope, () => requireSync('the function of shop.write', build(own)))
       })
-    return (await runOutsideScope(() => actingAs(actor, commit))).value
+    return (await runOutsideScope(() => (visit === undefined ? actingAs(actor, commit) : commit()))).value
   }
-  return Object.assign(createShop(shop, name, isStaff ? getAdminLanguage() : undefined), { write })
+  const writable: Omit<WritableShop, keyof Shop> = {
+    write,
+    async api(method, path, options) {
+      if (method !== 'GET') admit()?.(1)
+      return await callApi(shop, scope, method, path, options)
+    },
+    async mail(mail) {
+      admit()?.(chargedPerMail + Math.floor(JSON.stringify(mail).length / chargedLength))
+      const client = visit && computeClientId(shop.signer, shop.clientIps.of(visit))
+      return await runOutsideScope(() => queueMail(shop, name, mail, client))
+    },
+    async order(id) {
+      const order = await runOutsideScope(() => findOrder(shop, id))
+      return order && { ...toOrder(shop, name, order), email: order.contact?.email ?? null }
+    },
+  }
+  return Object.assign(createShop(shop, name, isStaff ? getAdminLanguage() : undefined), writable)
 }

@@ -10,7 +10,7 @@ import { getAdminLanguage } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { sharedViews, storefrontNavigation } from '../../core/ui/layouts/slots.ts'
 import { cartNotices } from '../../shop/carts/slots.ts'
-import { productBlocks, sitemapPaths } from '../../shop/catalog/slots.ts'
+import { productBlocks, sitemapPaths, productCardNotes, productData } from '../../shop/catalog/slots.ts'
 import { dashboardSections } from '../../shop/dashboard/slots.ts'
 import { orderSideCards, shopperOrderBlocks } from '../../shop/orders/slots.ts'
 import { parse, textSchema, toHtml } from './content.ts'
@@ -39,8 +39,11 @@ const slotsSchema = z.strictObject({
   order: part,
   adminOrder: adminPart,
   dashboard: adminPart,
+  card: part,
+  productData: part,
 } satisfies Record<keyof Slots, unknown>)
 const linksSchema = z.array(z.object({ label: textSchema, href: z.string().regex(/^(\/|https?:\/\/)/) }))
+const dataSchema = z.record(z.string(), z.json()).nullable()
 const pathsSchema = z.array(z.string().startsWith('/'))
 
 /** A circuit breaker (Nygard, "Release It!") for one part on one node. */
@@ -53,13 +56,13 @@ const getState = defineService(({ node }) => ({
 }))
 
 /** Calls one part of an extension. */
-class PartGuard {
+export class PartGuard {
   readonly #scope: Scope
   readonly #name: string
 
-  constructor(scope: Scope, slot: keyof Slots) {
+  constructor(scope: Scope, name: string) {
     this.#scope = scope
-    this.#name = `the slot ${slot}`
+    this.#name = name
   }
 
   /** Returns the result of a part of a cached page, or null if it fails. Nothing can interrupt it. */
@@ -129,14 +132,24 @@ class PartGuard {
 }
 
 type Adapters = {
-  readonly [Name in keyof Slots]-?: (own: NonNullable<Slots[Name]>, guard: PartGuard) => Fill
+  readonly [Name in keyof Slots]-?: (own: NonNullable<Slots[Name]>, guard: PartGuard, name: string) => Fill
 }
 
 const adapters: Adapters = {
   product: (own, guard) =>
     productBlocks.fill({
-      render: (shared, { product }) =>
+      render: (shared, { product, variant }) =>
+        guard.run(shared, (shop, app) => toHtml(own(shop, toProduct(app, product), variant.id))) ?? '',
+    }),
+  card: (own, guard) =>
+    productCardNotes.fill({
+      render: (shared, product) =>
         guard.run(shared, (shop, app) => toHtml(own(shop, toProduct(app, product)))) ?? '',
+    }),
+  productData: (own, guard) =>
+    productData.fill({
+      read: (shared, product) =>
+        guard.run(shared, (shop, app) => parse('the data', dataSchema, own(shop, toProduct(app, product)))),
     }),
   head: (own, guard) =>
     sharedViews.fill({
@@ -160,19 +173,19 @@ const adapters: Adapters = {
     sitemapPaths.fill({
       list: (app) => guard.run(app, (shop) => parse('the paths', pathsSchema, own(shop))) ?? [],
     }),
-  cart: (own, guard) =>
+  cart: (own, guard, name) =>
     cartNotices.fill({
-      render: (app, { items }) => guard.wait(app, (shop) => own(shop, { lines: toLines(items) })),
+      render: (app, { items }) => guard.wait(app, (shop) => own(shop, { lines: toLines(app, name, items) })),
     }),
-  order: (own, guard) =>
+  order: (own, guard, name) =>
     shopperOrderBlocks.fill({
-      render: (app, { found }) => guard.wait(app, (shop) => own(shop, toOrder(found.order))),
+      render: (app, { found }) => guard.wait(app, (shop) => own(shop, toOrder(app, name, found.order))),
     }),
-  adminOrder: ({ permission, render }, guard) =>
+  adminOrder: ({ permission, render }, guard, name) =>
     orderSideCards.fill({
       permission,
       render: (visit, { order }) =>
-        guard.wait(visit.shop, (shop) => render(shop, toOrder(order)), getAdminLanguage()),
+        guard.wait(visit.shop, (shop) => render(shop, toOrder(visit.shop, name, order)), getAdminLanguage()),
     }),
   dashboard: ({ permission, render }, guard) =>
     dashboardSections.fill({
@@ -188,6 +201,8 @@ const adapters: Adapters = {
 export function toFills(scope: Scope, slots: unknown): Fill[] {
   const parts = Object.entries(parse('fill', slotsSchema, slots)) as [keyof Slots, unknown][]
   return parts.flatMap(([name, own]) =>
-    own === undefined ? [] : adapters[name](own as never, new PartGuard(scope, name)),
+    own === undefined
+      ? []
+      : adapters[name](own as never, new PartGuard(scope, `the slot ${name}`), scope.name),
   )
 }

@@ -11,6 +11,7 @@ import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { toSelector, quantityChange } from './actions.ts'
+import { checkChange, requireFields } from './fields.ts'
 import { chargeMetadata, newMetadataField } from './metadata.ts'
 import { cartResponse } from './schemas.ts'
 import { serializeCart, serializePriceChanges } from './serializers.ts'
@@ -34,6 +35,7 @@ function pathSelector(context: Context): { item: string } {
  * @throws `not-for-sale`, with the old and new price in `changes`
  */
 async function respondToChange({ shop, context, user }: ShopperRequest, change: CartChange) {
+  requireFields(checkChange(shop, change))
   try {
     const { cart, acks, wanted } = await shop.node.carts.change(user, change, idempotencyKey(context))
     chargeMetadata({ shop, context }, user, cart, change)

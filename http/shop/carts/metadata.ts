@@ -17,6 +17,7 @@ import {
 import type { AppRequest } from '../../core/context.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
+import { describeField, type FieldContext } from './fields.ts'
 
 /** The metadata of a new cart line or order. Empty values are left out, like the blank inputs of a form. */
 export const newMetadataField = metadataPatchSchema
@@ -62,17 +63,23 @@ export type TitledLine = { readonly title: string; readonly metadata?: Metadata 
  * underscore.
  */
 export function listMetadata(
+  shop: FieldContext,
   { metadata = {} }: TitledLine,
   audience: 'shopper' | 'staff' = 'shopper',
 ): string[] {
   return Object.entries(metadata)
     .filter(([key]) => audience === 'staff' || !key.startsWith('_'))
-    .map(([key, value]) => `${key}: ${value}`)
+    .map(([key, value]) => describeField(shop, 'line', key, value))
+    .map(({ label, value }) => `${label}: ${value}`)
 }
 
 /** Renders a line's metadata below its title. */
-export function metadataHtml(line: TitledLine | undefined, audience?: 'shopper' | 'staff'): Html[] {
-  return (line === undefined ? [] : listMetadata(line, audience)).map(
+export function metadataHtml(
+  shop: FieldContext,
+  line: TitledLine | undefined,
+  audience?: 'shopper' | 'staff',
+): Html[] {
+  return (line === undefined ? [] : listMetadata(shop, line, audience)).map(
     (text) => html`<small class="subline breakable metadata">${text}</small>`,
   )
 }

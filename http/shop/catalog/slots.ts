@@ -17,6 +17,17 @@ export type ShownProduct = { readonly product: Product; readonly variant: Varian
 /** The product page, below the description. */
 export const productBlocks = defineSharedSlot<ShownProduct>()
 
+/** The add-to-cart form, above its button. `typed` is the page's query. */
+export const productInputs = defineSharedSlot<{ readonly product: Product; readonly typed: FormValues }>()
+
+/** A product's card, below its price. The card is a link. */
+export const productCardNotes = defineSharedSlot<Product>()
+
+/** Further properties of a product's structured data. They replace none. */
+export const productData = defineSlot<{
+  readonly read: (shop: SharedContext, product: Product) => object | null
+}>()
+
 /** The product page's breadcrumbs. A part gets the stored product, and renders `<li>` elements. */
 export const productBreadcrumbs = defineSharedSlot<Product>()
 

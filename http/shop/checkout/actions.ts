@@ -14,6 +14,7 @@ import { requireRecipient, type Attempt } from '../orders/order-contact.ts'
 import type { OrderBody } from '../orders/schemas.ts'
 import { serializeOrderForShopper } from '../orders/serializers.ts'
 import { discountRefusalResponse } from '../quotes/schemas.ts'
+import { consultExtensions, isCheckoutExtended } from './extended.ts'
 import { getOrderLimiter } from './order-limiter.ts'
 import { requireOfferedMethod } from './payment-methods.ts'
 import { explainNotShippable } from './quote.ts'
@@ -43,7 +44,12 @@ type Refusal = keyof typeof refusalMessages
 export const refusalProblems = Object.keys(refusalMessages) as Refusal[]
 
 /** Returns the error that explains why the order was refused. */
-async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order, cart }: PlaceOrderResult) {
+async function toRefusalError(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  { order, cart }: PlaceOrderResult,
+) {
+  const { shop, user } = attempt
   const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
   const currency = shop.node.catalog.currency()
   const changes = serializePriceChanges(shop, order.changes)
@@ -61,7 +67,7 @@ async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order,
       new: serializeMoney(newTotal, currency),
     }),
     'discount-invalid': () => encode(discountRefusalResponse, discountRefusal, currency),
-    'not-shippable': async () => await explainNotShippable(shop, await shop.node.carts.view(user), body),
+    'not-shippable': async () => await explainNotShippable(attempt, await shop.node.carts.view(user), body),
     conflict: () => ({ order: serializeOrderForShopper(order, currency) }),
   }
   return new SoukError(reason, refusalMessages[reason], await explain[reason]())
@@ -69,22 +75,25 @@ async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order,
 
 /**
  * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
- * @param cart The user's cart, if the caller has read it.
+ * @param known The user's cart, if the caller has read it.
  * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is
  * not offered or lacks an address, or `too-many-requests`
  */
 export async function placeOrder(
   attempt: Attempt & AppRequest,
   body: OrderBody,
-  cart?: CartView,
+  known?: CartView,
 ): Promise<OrderRecord> {
   const { shop, context, user, key } = attempt
   const address = shop.clientIps.of(context)
+  const isExtended = isCheckoutExtended(shop)
+  const cart = known ?? (isExtended ? await shop.node.carts.view(user) : undefined)
+  const extended = isExtended && (await consultExtensions(attempt, body, cart!))
   const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
   const defaults = omitUndefined({ defaultPaymentMethod })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)
-  const request = { key, ...body, ...defaults, client: computeClientId(shop.signer, address) }
+  const request = { key, ...body, ...defaults, ...extended, client: computeClientId(shop.signer, address) }
   const result = await getOrderLimiter(shop)
     .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {

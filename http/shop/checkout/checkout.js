@@ -215,7 +215,7 @@ function handleInput({ target }) {
   requested = live
   cancelUpdate()
   form.classList.add('updating')
-  timer = setTimeout(() => void update(), type === 'text' ? typingPauseMs : 0)
+  timer = setTimeout(() => void update(), type.startsWith('text') ? typingPauseMs : 0)
 }
 
 /** @param {SubmitEvent} event */

@@ -23,6 +23,7 @@ import { lastContact, savedAddresses } from '../accounts/storefront/prefill.ts'
 import { addressToFormValues } from '../addresses/address.ts'
 import { billingToFormValues } from '../addresses/billing.ts'
 import { quantityChange } from '../carts/actions.ts'
+import { checkLine } from '../carts/fields.ts'
 import { itemCountCookie } from '../carts/storefront/components.ts'
 import { wantsFragment } from '../carts/storefront/pages.ts'
 import { forgetKeptCode, isFinalRefusal, readKeptCode } from '../discounts/link.ts'
@@ -43,6 +44,7 @@ import {
   validateContact,
   type Checkout,
   type PricedCheckout,
+  validateFields,
 } from './state.ts'
 import { paymentRefusalText } from './summary.ts'
 import { checkoutView, type Feedback } from './view.ts'
@@ -135,12 +137,12 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   if (hash !== cart.hash && !hash.startsWith(`${cart.hash}.`)) return null
   const priced = await priceCheckout(checkout)
   const { quoted, codeError } = priced
-  if (codeError === null && quoted.shippingProblem === null && quoted.hash === hash) return null
+  if ((codeError ?? quoted.refusal ?? quoted.shippingProblem) === null && quoted.hash === hash) return null
   // If this lookup fails, the form keeps its key, and so can't order twice.
   if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null
   const reason =
     codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? 'totalChanged' : 'notShippable'
-  const message = shop.i18n.t(`checkout.${reason}`, { total: formatTotal(priced) })
+  const message = quoted.refusal ?? shop.i18n.t(`checkout.${reason}`, { total: formatTotal(priced) })
   const view = checkoutView(priced, { message })
   return codeError?.cause === undefined ? { ...view, status: 409 } : withProblemStatus(view, codeError.cause)
 }
@@ -158,10 +160,24 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
   }
 }
 
+/** Names the line that no longer fits its declared fields. Throws `error` if there is none. */
+async function invalidLineView(checkout: Checkout, error: SoukError): Promise<View> {
+  const { shop, cart } = checkout
+  for (const { variant, metadata, title } of cart.items) {
+    const [problem] = checkLine(shop, variant, metadata)
+    if (problem === undefined) continue
+    const message = shop.i18n.t('cart.field.addAgain', { title, problem: problem.message })
+    return { ...(await pricedView(checkout, { message })), status: 409 }
+  }
+  throw error
+}
+
 async function submitOrder(checkout: Checkout, hash: string): Promise<View | Response> {
   const { shop, context, typed, key } = checkout
   const { user } = checkout.cart
-  const { contact, errors } = validateContact(checkout)
+  const { contact, errors: contactErrors } = validateContact(checkout)
+  const { metadata, errors: fieldErrors } = validateFields(checkout)
+  const errors = { ...contactErrors, ...fieldErrors }
   if (hasErrors(errors)) return { ...(await pricedView(checkout, { errors })), status: 422 }
   const objection = await findObjection(checkout, hash)
   if (objection !== null) return objection
@@ -170,7 +186,11 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
     .map((name) => [name, typed[name]] as const)
   const { method, payPath } = parsePaymentChoice(typed['paymentMethod'])
   try {
-    const body = check(orderBody, { hash, contact, ...method, ...Object.fromEntries(choices) }, 'form')
+    const body = check(
+      orderBody,
+      { hash, contact, metadata, ...method, ...Object.fromEntries(choices) },
+      'form',
+    )
     const placed = await placeOrder({ shop, context, user, key }, body, checkout.cart)
     for (const { report } of checkoutOrders.list(shop)) report(checkout, { typed, contact })
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
@@ -187,7 +207,8 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
       })
       return { ...checkoutView(priced, { message }), status: 409 }
     }
-    if (!isSoukError(error) || error.code === 'invalid-request') throw error
+    if (!isSoukError(error)) throw error
+    if (error.code === 'invalid-request') return await invalidLineView(checkout, error)
     return await failureView(checkout, hash, error)
   }
 }

@@ -3,13 +3,14 @@
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
 import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
-import type { Destination } from '../../../node/shop/quotes/places.ts'
+import type { QuoteChoices } from '../../../node/shop/quotes/quote.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { bestEffort } from '../../core/routes/page.ts'
 import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
 import type { OrderBody } from '../orders/schemas.ts'
+import { askHooks } from '../quotes/hooks.ts'
 import { quoteCart } from './quote.ts'
 
 /**
@@ -20,13 +21,13 @@ export function toPurchase(
   { node }: AppContext,
   cart: CartView,
   total: number | undefined,
-  destination: Destination = {},
-  shippingMethod?: string,
+  { destination = {}, shippingMethod, offer }: QuoteChoices,
 ): Purchase {
   const { country: home, shippingRates } = node.quotes.settings().value
   const isPickup =
     shippingRates.some(({ pickup }) => pickup !== undefined) &&
-    node.quotes.estimate(cart, { destination, shippingMethod }).quote.shippingMethod?.pickup !== undefined
+    node.quotes.estimate(cart, { destination, shippingMethod, offer }).quote.shippingMethod?.pickup !==
+      undefined
   const country = isPickup ? home : (destination.country ?? home)
   return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
 }
@@ -59,7 +60,9 @@ async function readPurchase(
   const cart = known ?? (await carts.view(user))
   // An empty cart gets its own error later.
   if (cart.items.length === 0) return {}
-  return toPurchase(shop, cart, await findTotal(attempt, cart, body), body.contact, body.shippingMethod)
+  const { offer } = await askHooks(attempt, cart, body)
+  const choices = { destination: body.contact, shippingMethod: body.shippingMethod, offer }
+  return toPurchase(shop, cart, await findTotal(attempt, cart, body), choices)
 }
 
 function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {

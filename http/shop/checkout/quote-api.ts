@@ -64,7 +64,8 @@ export const quoteRoutes = [
       if (errors.length > 0) throw invalidAddress(errors)
       const cart = await shop.node.carts.view(user)
       const quoted = await quoteCart(shop, context, cart, { ...body, contact })
-      const purchase = toPurchase(shop, cart, quoted.quote.total, contact, body.shippingMethod)
+      const choices = { destination: contact, shippingMethod: body.shippingMethod, offer: quoted.offer }
+      const purchase = toPurchase(shop, cart, quoted.quote.total, choices)
       const currency = shop.node.catalog.currency()
       const { shippingOptions, discountRefusal } = quoted
       return {

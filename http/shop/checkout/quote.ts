@@ -2,11 +2,12 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { omitDelayedDelivery } from '../carts/backorders.ts'
 import { orderBody } from '../orders/schemas.ts'
 import { quoteWithCode } from '../quotes/codes.ts'
+import { askHooks } from '../quotes/hooks.ts'
 import { choiceFields, shippingRefusalResponse } from '../quotes/schemas.ts'
 import { serializeShippingOption, type CartQuote } from '../quotes/serializers.ts'
 
@@ -16,6 +17,7 @@ export const quoteBody = requestObject('QuoteRequest', {
     'As in the order, or just its `country`, `region` and `postalCode`',
   ),
   ...choiceFields,
+  metadata: orderBody.shape.metadata.describe('As in the order. An extension may price by its fields'),
 })
 type QuoteBody = z.output<typeof quoteBody>
 
@@ -33,16 +35,21 @@ export async function quoteCart(
   cart: CartView,
   body: QuoteBody,
 ): Promise<CartQuote> {
-  const quoted = await quoteWithCode({ shop, context }, cart, toQuoteRequest(body))
-  return omitDelayedDelivery(shop, cart, quoted)
+  const answer = await askHooks({ shop, context }, cart, body)
+  const quoted = await quoteWithCode({ shop, context }, cart, {
+    ...toQuoteRequest(body),
+    offer: answer.offer,
+  })
+  return omitDelayedDelivery(shop, cart, { ...quoted, ...answer })
 }
 
 /** Returns why a quote for a country, by default the shop's, can't be ordered, or null if it can. */
 export function findShippingRefusal(
   { node }: AppContext,
-  { shippingProblem }: CartQuote,
+  { shippingProblem, refusal }: CartQuote,
   country: string | undefined,
 ): z.output<typeof shippingRefusalResponse> | null {
+  if (refusal !== undefined) return { reason: 'declined', message: refusal }
   if (shippingProblem === null) return null
   if (shippingProblem === 'other-method') return { reason: 'method-unavailable' }
   const settings = node.quotes.settings().value
@@ -51,10 +58,12 @@ export function findShippingRefusal(
 }
 
 /** Returns the data of `not-shippable` for an order that the log has refused. */
-export async function explainNotShippable(shop: AppContext, cart: CartView, body: QuoteBody) {
+export async function explainNotShippable(request: AppRequest, cart: CartView, body: QuoteBody) {
+  const { shop } = request
+  const { offer } = await askHooks(request, cart, body)
   const currency = shop.node.catalog.currency()
   // This needs no rate limit, because the log has accepted the code.
-  const quoted = await shop.node.quotes.quote(cart, toQuoteRequest(body))
+  const quoted = await shop.node.quotes.quote(cart, { ...toQuoteRequest(body), offer })
   return {
     reason: findShippingRefusal(shop, quoted, body.contact?.country)?.reason ?? 'no-rate',
     shippingOptions: quoted.shippingOptions.map((option) => serializeShippingOption(option, currency)),

@@ -7,6 +7,7 @@ import { normalizeCode, type DiscountRefusal } from '../../../node/shop/discount
 import type { Purchase } from '../../../node/shop/orders/payment-methods.ts'
 import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
+import { mergeMetadata, type Metadata } from '../../../node/util/metadata.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
@@ -18,6 +19,7 @@ import {
 } from '../addresses/address.ts'
 import { decidesPrice } from '../addresses/api-input.ts'
 import { validateBilling } from '../addresses/billing.ts'
+import { checkFields, listCheckoutFields, toControlName } from '../carts/fields.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { listUnpaidOrders } from '../orders/storefront/unpaid.ts'
 import { discountRefusalText } from '../quotes/codes.ts'
@@ -99,6 +101,18 @@ export function validateContact(checkout: Checkout): { contact: Contact; errors:
   }
 }
 
+/** Returns the values of the form's declared fields, and their errors. */
+export function validateFields({ shop, cart, typed }: Checkout): {
+  metadata: Metadata | undefined
+  errors: Errors
+} {
+  const offered = listCheckoutFields(shop, cart)
+  const values = offered.map(({ key }) => [key, typed[toControlName(key)]?.trim() ?? ''] as const)
+  const metadata = mergeMetadata(undefined, Object.fromEntries(values))
+  const problems = cart.items.length === 0 ? [] : checkFields(shop, 'checkout', metadata, offered)
+  return { metadata, errors: Object.fromEntries(problems.map(({ key, text }) => [toControlName(key), text])) }
+}
+
 function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Contact; errors: Errors } {
   return { address, errors: {} }
 }
@@ -140,14 +154,19 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   const { shop, context, cart, typed } = checkout
   const country = shownCountry(shop.i18n, typed, { countries: listOfferedCountries(checkout) })
   const destination = validateContact({ ...checkout, typed: { ...typed, country } }).contact
-  const choices = { contact: destination, shippingMethod: typed['shippingMethod'] }
+  const { metadata } = validateFields(checkout)
+  const choices = { contact: destination, metadata, shippingMethod: typed['shippingMethod'] }
   const newCode = readNewCode(typed)
   const applied = typed['step'] === 'remove' ? '' : normalizeCode(typed['discountCode'] ?? '')
   let codeError: CodeError | null =
     newCode === '' ? { code: '', text: shop.i18n.t('discount.missing') } : null
   const toPriced = (quoted: CartQuote, enteredCode?: string): PricedCheckout => {
     const { total, shippingMethod } = quoted.quote
-    const purchase = toPurchase(shop, cart, total, destination, shippingMethod?.name)
+    const purchase = toPurchase(shop, cart, total, {
+      destination,
+      shippingMethod: shippingMethod?.name,
+      offer: quoted.offer,
+    })
     return { ...checkout, quoted, destination, purchase, enteredCode, codeError }
   }
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {

@@ -27,9 +27,16 @@ export function choiceCard(name: string, value: string, isChecked: boolean, labe
   return html`<label class="choice inline">${input} ${label}</label>`
 }
 
-function shippingRefusalText({ shop, quoted, destination }: PricedCheckout): string {
+function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckout): string {
   const refusal = findShippingRefusal(shop, quoted, destination.country)
   if (refusal === null) return ''
+  if (refusal.reason === 'declined') return refusal.message ?? ''
+  // The merchant's rate only stood in until the address was known, so its replacement is no error.
+  const isReplaced =
+    quoted.offer?.replacesRates === true &&
+    typed['step'] === 'update' &&
+    shop.node.quotes.settings().value.shippingRates.some(({ name }) => name === typed['shippingMethod'])
+  if (isReplaced && refusal.reason === 'method-unavailable') return ''
   return shop.i18n.t(`shipping.${refusal.reason}`, {
     country: countryName(shop.i18n, destination.country ?? ''),
     name: quoted.quote.shippingMethod?.name ?? '',
@@ -181,7 +188,7 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
       ${privateThumbnail(item.image)}
       <span class="item-details breakable">
         ${itemTitle(i18n, item)}<br />
-        ${metadataHtml(item)}
+        ${metadataHtml(shop, item)}
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
         ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
       </span>

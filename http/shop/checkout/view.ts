@@ -4,7 +4,7 @@ import { html, raw } from 'hono/html'
 import { sumByVariant } from '../../../crdt/lines.ts'
 import { noteLengthMax } from '../../../crdt/order-details.ts'
 import { legalPageKinds } from '../../../node/shop/content/legal.ts'
-import { hasRates, hasRatesByCity } from '../../../node/shop/quotes/checkout-settings.ts'
+import { hasRatesByCity } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -14,11 +14,13 @@ import { checkbox, field, type Errors, type FormState } from '../../core/ui/form
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields, addressLines } from '../addresses/address.ts'
 import { companyFields, vatIdWarning } from '../addresses/billing.ts'
+import { listCheckoutFields, toControlName } from '../carts/fields.ts'
 import { isAvailable } from '../carts/serializers.ts'
 import { itemTitle } from '../carts/storefront/components.ts'
 import { contentPageHref } from '../content/storefront.ts'
 import { shortageText } from '../orders/storefront/explanations.ts'
 import { unpaidOrderNotices } from '../orders/storefront/unpaid.ts'
+import { isPricedByAddress, quoteHooks } from '../quotes/hooks.ts'
 import { checkoutContactFields } from './slots.ts'
 import { newAddress, toAddressOptions, type Checkout, type PricedCheckout } from './state.ts'
 import {
@@ -196,9 +198,12 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no
   // other total.
   const isRepeat = hash !== checkout.quoted.hash
-  const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
+  const isPriced = !isRepeat && isPricedByAddress(shop)
   const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''
-  const rateFields = isPriced ? ` region postalCode shippingMethod${city}` : ''
+  const declared = listCheckoutFields(shop, cart)
+  const hookInputs = ['', 'city', 'address', 'company', ...declared.map((one) => toControlName(one.key))]
+  const hookFields = quoteHooks.list(shop).length > 0 ? hookInputs.join(' ') : ''
+  const rateFields = isPriced ? ` region postalCode shippingMethod${city}${hookFields}` : ''
   const live = isRepeat ? '' : `country to vatId hasBilling billing.country${rateFields}`
   const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
@@ -216,7 +221,8 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     ${shortageNotice(checkout, shortages)}
     <div id="unpaid">${unpaidNotices}</div>
     <div class="checkout-fields">
-      ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout)}
+      ${contactFields(checkout, filled)}${declared.map(({ render }) => render(i18n, filled))}
+      ${isRepeat ? '' : shippingFields(checkout)}
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
       ${isRepeat ? '' : paymentFields(checkout)}
       <details id="note-panel" ${typed['note'] ? 'open' : ''}>

@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { encode, moneyResponse } from '../../core/routes/money.ts'
-import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { pageQuery, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '../../core/routes/response-schemas.ts'
 import { noteResponse, serializeNote } from './notes.ts'
 
@@ -33,6 +33,31 @@ const subscriptionSchema = subscriberSchema.pick({
   unsubscribedAt: true,
 })
 
+const recordsResponse = createListSchema(
+  responseObject('PersonalRecord', {
+    list: z.string().describe('The names of the extension and of its list, such as `reviews:reviews`'),
+    value: z.record(z.string(), z.unknown()),
+  }),
+)
+const recordsBody = requestObject('PersonalRecordsRequest', {
+  email: z.string().trim().min(3).max(254),
+  cursor: z
+    .string()
+    .regex(/^o[\da-f]{32}$/)
+    .optional()
+    .describe('The `next` of the previous page'),
+})
+
+async function readRecords({ node: { records } }: AppContext, email: string, cursor?: string) {
+  const { items } = await records.listPersonal(email, cursor)
+  const last = items.at(-1)?.id
+  const hasMore = last !== undefined && (await records.listPersonal(email, last)).items.length > 0
+  return {
+    items: items.map(({ kind, json }) => ({ list: kind, value: JSON.parse(json) as unknown })),
+    next: hasMore ? last : null,
+  }
+}
+
 const customerResponse = responseObject('Customer', {
   id: z.string().describe('The id of one of the orders, or of the account. Any other of these ids works too'),
   email: z.string(),
@@ -57,6 +82,9 @@ const customerResponse = responseObject('Customer', {
   subscriber: subscriptionSchema
     .optional()
     .describe('What the mailing list has about the address. A list has none'),
+  records: recordsResponse
+    .optional()
+    .describe('The first page of what extensions store about the address, if anything. A list has none'),
 })
 
 function serializeCustomer({ node }: AppContext, customer: Customer) {
@@ -86,10 +114,20 @@ export const customerRoutes = [
     handler: async ({ shop, context }) => {
       const customer = await shop.node.customers.get(context.req.param('id') ?? '')
       const subscriber = await shop.node.subscribers.find(customer.email)
+      const records = await readRecords(shop, customer.email)
       return {
         ...serializeCustomer(shop, customer),
+        ...(records.items.length > 0 && { records }),
         ...(subscriber && { subscriber: subscriptionSchema.parse(subscriber) }),
       }
     },
+  }),
+  administrator('customers:read').post('/api/admin/personal-records/search', {
+    summary:
+      'List what extensions store about an email address, also those that were removed. Changes nothing',
+    body: recordsBody,
+    responses: { 200: recordsResponse },
+    problems: ['no-primary'],
+    handler: ({ shop, body }) => readRecords(shop, body.email, body.cursor),
   }),
 ]

@@ -61,6 +61,7 @@ function reportHtml(report: ErasureReport): Html {
     [t('Invoices')]: invoices,
     [t('Withdrawals')]: withdrawals,
     [t('Mailing list')]: report.isSubscriber ? t('yes') : t('no'),
+    ...(report.records > 0 && { [t('Records of extensions')]: report.records }),
   })
   const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
   if (openOrders === 0) return counts
@@ -87,7 +88,7 @@ async function preview(visit: AdminVisit): Promise<View> {
   const email = await readEmail(visit)
   const report = await visit.shop.node.erasures.preview(email)
   const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals
-  if (report.account === null && count === 0 && !report.isSubscriber)
+  if (report.account === null && count === 0 && report.records === 0 && !report.isSubscriber)
     return searchView(notice(t('No account or orders found for {email}.', { email })))
   const warning = t(
     'This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.',

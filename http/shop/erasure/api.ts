@@ -18,6 +18,7 @@ const erasureReportSchema = responseObject('Erasure', {
     .describe(`The oldest ${openOrdersListedMax} open orders`),
   withdrawals: z.int().describe('The withdrawals whose statement has this email'),
   isSubscriber: z.boolean().describe('Whether the mailing list has this email, in any status'),
+  records: z.int().describe('The personal records and queued emails of extensions'),
   invoices: z.int().describe('The invoices and credit notes of these orders'),
   invoicesRetainedUntil: z
     .string()

@@ -10,6 +10,7 @@ import { setupFeature } from '../setup/feature.ts'
 import { mailPages } from './admin/page.ts'
 import { mailProblems, mailStep } from './admin/problems.ts'
 import { mailRoutes } from './api.ts'
+import { queuedMails } from './queued.ts'
 
 /** The settings, previews and delivery state of e-mails. */
 export const mailFeature = defineFeature({
@@ -17,5 +18,6 @@ export const mailFeature = defineFeature({
   routes: [mailRoutes, mailPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
   assets: [appendTo('admin.css', new URL('./admin/mail.css', import.meta.url))],
+  mails: [queuedMails],
   fills: [mailProblems, mailStep],
 })

@@ -1,4 +1,4 @@
-/** Shows the metadata of an order and of its lines to staff. */
+/** Shows the metadata of an order and of its lines. */
 
 import { html } from 'hono/html'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
@@ -6,17 +6,41 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { section } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
+import { describeField, listFields, type FieldContext } from '../carts/fields.ts'
 import { metadataHtml } from '../carts/metadata.ts'
 
 /** Renders the metadata of the line with an index. A packing slip is for the `shopper`. */
-export function lineMetadataHtml(order: OrderRecord, line: number, audience: 'shopper' | 'staff'): Html[] {
-  return metadataHtml({ title: '', metadata: order.lineMetadata?.[line] ?? undefined }, audience)
+export function lineMetadataHtml(
+  shop: FieldContext,
+  order: OrderRecord,
+  line: number,
+  audience: 'shopper' | 'staff',
+): Html[] {
+  return metadataHtml(shop, { title: '', metadata: order.lineMetadata?.[line] ?? undefined }, audience)
 }
 
 /** Renders the card with an order's own metadata, if it has any. */
-export function orderMetadataCard(order: OrderRecord): Html | '' {
-  const rows = Object.entries(getStaffMetadata(order) ?? {}).map(
-    ([key, value]) => html`<p class="breakable metadata"><small class="subline">${key}</small>${value}</p>`,
-  )
+export function orderMetadataCard(shop: FieldContext, order: OrderRecord): Html | '' {
+  const rows = Object.entries(getStaffMetadata(order) ?? {})
+    .map(([key, value]) => describeField(shop, 'checkout', key, value))
+    .map(
+      ({ label, value }) =>
+        html`<p class="breakable metadata"><small class="subline">${label}</small>${value}</p>`,
+    )
   return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}`)
+}
+
+/** Returns an order's declared fields, with the corrections of staff. Shoppers see no other key. */
+export function listOrderFields(shop: FieldContext, order: OrderRecord): { label: string; value: string }[] {
+  return listFields(shop, 'checkout').flatMap(({ key }) => {
+    const value = getStaffMetadata(order)?.[key]
+    return value === undefined ? [] : describeField(shop, 'checkout', key, value)
+  })
+}
+
+/** Renders `listOrderFields`. */
+export function orderFieldsHtml(shop: FieldContext, order: OrderRecord): Html[] {
+  return listOrderFields(shop, order).map(
+    ({ label, value }) => html`<p class="breakable metadata">${shop.i18n.labeled(label, value)}</p>`,
+  )
 }

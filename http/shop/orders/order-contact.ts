@@ -2,7 +2,6 @@
 
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
 import { ignoreNotFound } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -12,6 +11,7 @@ import {
   type Confirmable,
   type ReadOptions,
 } from '../addresses/api-input.ts'
+import { isPricedByAddress } from '../quotes/hooks.ts'
 
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
@@ -39,7 +39,7 @@ export function readContact(
   const lacksCountry =
     country === undefined && [address, postalCode, city, region, billingAddress?.country].some(Boolean)
   const read = readContactFields(shop, contact, { ...options, prefix: 'contact.' })
-  if (!lacksCountry || !hasRates(shop.node.quotes.settings().value)) return read
+  if (!lacksCountry || !isPricedByAddress(shop)) return read
   const error = { path: 'contact.country', message: 'required, because shipping and tax depend on it' }
   return { ...read, errors: [error] }
 }

@@ -34,6 +34,10 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
     .object({ instructions: z.string() })
     .optional()
     .describe('Set if the customer collects the order'),
+  code: z
+    .string()
+    .optional()
+    .describe('Set if an extension has offered it: its id of the service or pickup point'),
 })
 /** The response fields of the totals of a cart or an order. */
 export const totalsFields = {
@@ -88,10 +92,12 @@ export const discountRefusalResponse = responseObject('DiscountRefusal', {
 /** The response schema of the reason why a cart can't be shipped as requested. */
 export const shippingRefusalResponse = responseObject('ShippingRefusal', {
   reason: z
-    .enum(['country-not-served', 'no-rate', 'method-unavailable'])
+    .enum(['country-not-served', 'no-rate', 'method-unavailable', 'declined'])
     .describe(
-      'No rate has the country; none covers this address, weight and value; or the chosen method does not',
+      'No rate has the country; none covers this address, weight and value; the chosen method does not; ' +
+        'or an extension refuses the order',
     ),
+  message: z.string().optional().describe('declined: the reason, for the shopper'),
 })
 
 /** The fields of the problems `discount-invalid` and `not-shippable`. */
@@ -101,6 +107,7 @@ export const quoteProblemFields = {
     .enum([...discountRefusalResponse.shape.reason.options, ...shippingRefusalResponse.shape.reason.options])
     .optional()
     .describe('discount-invalid, not-shippable'),
+  message: shippingRefusalResponse.shape.message,
   shippingOptions: z
     .array(shippingOptionResponse)
     .optional()

@@ -5,9 +5,10 @@ import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
+import type { HookAnswer } from './hooks.ts'
 
 /** A cart's quote with its `hash`, shipping options and problems. */
-export type CartQuote = ReturnType<AppContext['node']['quotes']['estimate']>
+export type CartQuote = ReturnType<AppContext['node']['quotes']['estimate']> & HookAnswer
 
 /** Serializes the net amount and the tax at each rate. */
 function serializeTaxes(taxes: readonly TaxLine[], currency: Currency) {

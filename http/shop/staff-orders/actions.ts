@@ -7,6 +7,7 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
+import { checkFields, requireFields } from '../carts/fields.ts'
 
 /**
  * Returns a draft with a payment method: by default the first that the shop offers for its total.
@@ -17,6 +18,13 @@ export function withPaymentMethod<Given extends Draft>({ node }: AppContext, dra
   if (paymentMethod !== undefined && !node.payments.listMethods().includes(paymentMethod))
     throw invalidField('paymentMethod', 'must be one of GET /api/payment-methods')
   return { ...draft, paymentMethod }
+}
+
+/** @throws `invalid-request` if a draft gives a declared field an invalid value */
+export function requireDraftFields(shop: AppContext, { lines, metadata }: Draft): void {
+  requireFields(checkFields(shop, 'checkout', metadata))
+  for (const [index, line] of lines.entries())
+    requireFields(checkFields(shop, 'line', line.metadata), `lines.${index}.`)
 }
 
 /** Returns the methods that the shop offers for what is due for an order, at its address. */

@@ -47,7 +47,7 @@ import {
 import { choiceFields, shippingOptionResponse, totalsFields } from '../quotes/schemas.ts'
 import { serializeShippingOption, serializeTotals } from '../quotes/serializers.ts'
 import { findBySku } from '../stock/api.ts'
-import { changePaymentMethod, withPaymentMethod } from './actions.ts'
+import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 
 const lineFields = {
   variant: variantField.optional(),
@@ -181,6 +181,7 @@ async function respond(shop: AppContext, id: OrderId, status: number): Promise<J
 
 async function create(request: AdminRequest, draft: Draft, isDryRun = false): Promise<JsonResult> {
   const { shop, context, staff } = request
+  requireDraftFields(shop, draft)
   if (isDryRun) return await preview(shop, draft)
   const key = idempotencyKey(context)
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
@@ -219,6 +220,7 @@ export const staffOrderRoutes = [
       const { order, revision } = readBase(request)
       const { lines: agreed } = (await shop.node.orders.get(order)).order
       const draft = { ...body, lines: toLines(shop, body.lines, agreed) }
+      requireDraftFields(shop, draft)
       if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
       if (revision === undefined)
         throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')

@@ -8,13 +8,13 @@ const askToPay = forOrder((shop, order, number) => {
   if (amount === 0) return null
   return {
     ...opening(shop.i18n, 'due', { number, amount: shop.i18n.money(amount, order.currency) }),
-    blocks: [...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+    blocks: [...nextSteps(shop, order), ...orderSummary(shop, order)],
   }
 })
 
 const describeChange = forOrder((shop, order, number) => ({
   ...opening(shop.i18n, 'edited', { number }),
-  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop, order)],
 }))
 
 /** The void of an exchange's return gives the order its items back, even if nothing is due. */

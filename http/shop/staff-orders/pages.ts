@@ -24,7 +24,7 @@ import { orderHref, readRevision, staleMessage } from '../orders/admin/component
 import { orderButtonPage } from '../orders/admin/page.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { listStock } from '../stock/actions.ts'
-import { changePaymentMethod, withPaymentMethod } from './actions.ts'
+import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 import { applyButton, createValues, readDraftForm, type ReadForm, type Task, withCustomer } from './form.ts'
 import { draftView } from './view.ts'
 
@@ -117,6 +117,7 @@ async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues
   const { staffOrders } = shop.node
   const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0
   const draft = withPaymentMethod(shop, { ...given, total })
+  requireDraftFields(shop, draft)
   if (draft.edit === undefined)
     return (await staffOrders.create(draft, check(keyField, typed['key'], 'form'), staff.name)).id
   return (

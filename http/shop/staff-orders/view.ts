@@ -29,6 +29,7 @@ import { productImage } from '../../core/ui/image.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields } from '../addresses/address.ts'
 import { billingInput } from '../addresses/billing.ts'
+import { describeField } from '../carts/fields.ts'
 import { formatOrderNumber, orderHref, restockCheckbox } from '../orders/admin/components.ts'
 import { packingNotice } from '../orders/admin/holds.ts'
 import { lineMetadataHtml } from '../orders/metadata.ts'
@@ -73,7 +74,9 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   const rows = order.lines.flatMap(({ variant, title, sku }, line) => {
     const max = quantities[line]!
     const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)
-    const name = html`<span>${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}</span>`
+    const name = html`<span
+      >${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}</span
+    >`
     return max === 0
       ? []
       : [html`${photo(shop, variant)}${name}${input.definition.render(form, `returned-${line}`)}`]
@@ -111,9 +114,10 @@ function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: 
 }
 
 /** Renders the fields for what the shopper wrote on the line that a row continues, such as an engraving. */
-function textFields({ task, form }: DraftPage, origin: number, row: number): Html | '' {
+function textFields({ shop, task, form }: DraftPage, origin: number, row: number): Html | '' {
   const fields = listTextFields(task.order, origin, row).map(({ name, key, stored }) => {
-    const spec = { name, label: key, lengthMax: metadataValueLengthMax, isOptional: true, marker: '' }
+    const { label } = describeField(shop, 'line', key, stored)
+    const spec = { name, label, lengthMax: metadataValueLengthMax, isOptional: true, marker: '' }
     const typed = { [name]: form.typed[name] ?? stored }
     return field({ ...form, typed }, /[\r\n]/.test(stored) ? { ...spec, rows: 2 } : spec)
   })

@@ -33,6 +33,7 @@ export const keyLabels = [
   'fencing',
   'settings',
   'configure',
+  'extension',
 ] as const
 type KeyLabel = (typeof keyLabels)[number]
 

@@ -23,6 +23,14 @@ export function cartHash(lines: readonly HashedLine[], currency: string): string
   return hashSorted(sortByVariant(lines), currency)
 }
 
+/** Like `cartHash`, without the prices, whose change has a refusal of its own. */
+export function hashContents(lines: readonly Omit<HashedLine, 'unitPrice'>[]): string {
+  return cartHash(
+    lines.map((line) => ({ ...line, unitPrice: 0 })),
+    '',
+  )
+}
+
 function hashSorted(sorted: readonly HashedLine[], currency: string): string {
   const tuples = sorted.map(({ variant, quantity, unitPrice, metadata }) =>
     metadata === undefined ? [variant, quantity, unitPrice] : [variant, quantity, unitPrice, metadata],

@@ -40,7 +40,7 @@ function isInAny({ records }: ScopeRows, product: Product, collections: readonly
   const matches = createFilterTest(product, normalizeSettled)
   return collections.some((handle) => {
     const stored = JSON.parse(records.getJson(kind, handle) ?? 'null') as CollectionSummary | null
-    return stored?.filter ? matches(stored.filter) : chosen.includes(handle)
+    return stored?.filter ? matches(stored.filter) : chosen.some(({ id }) => id === handle)
   })
 }
 

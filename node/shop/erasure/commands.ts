@@ -10,6 +10,8 @@ import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts
 import type { ErasureJob } from '../accounts/erasures-table.ts'
 import { isErasable } from '../orders/changes/pending-erasure.ts'
 import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
+import { personalPageLength } from '../records/messages.ts'
+import type { RecordRows } from '../records/records-table.ts'
 import { subscriberIdSchema } from '../subscribers/subscriber.ts'
 import type { SubscriberRows } from '../subscribers/subscribers-table.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
@@ -141,6 +143,19 @@ export const eraseSubscriber = command('subscriber.erase', {
   audit: () => named('customer.erased', 'subscribers'),
 })
 
+/** Erases personal records by their erasure ids. Without any, it only starts the purge of deleted ones. */
+export const eraseRecords = command('records.erase', {
+  level: 1,
+  body: z.object({ ids: z.array(orderIdSchema).max(personalPageLength) }),
+  apply({ records, erasures }: OrderRows & RecordRows, { ids }, { index }) {
+    for (const id of ids) records.erase(id, index)
+    records.personal.markPurged()
+    erasures.append({ index, guests: [], orders: ids })
+    return succeeded(null)
+  },
+  audit: () => named('customer.erased', 'records'),
+})
+
 /**
  * Deletes the next batch of erased buyers whose retention period is over, and returns whether there were any.
  * The primary computes `issuedBefore` from the checkout settings of `revision`, because voters may differ in
@@ -159,11 +174,11 @@ export const expireBuyers = command('invoice-buyers.expire', {
 })
 
 /**
- * Erases users, orders, withdrawals and subscribers from a restored backup in one pass, and completes the
- * backup's unfinished erasures.
+ * Erases users, orders, withdrawals, subscribers and personal records from a restored backup in one pass, and
+ * completes the backup's unfinished erasures.
  */
 export function eraseRestored(
-  tables: WithdrawalRows & SubscriberRows,
+  tables: WithdrawalRows & SubscriberRows & RecordRows,
   { users, orders }: { readonly users: readonly UserId[]; readonly orders: readonly OrderId[] },
   index: LogIndex,
 ): void {
@@ -179,5 +194,6 @@ export function eraseRestored(
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
   for (const id of orders) tables.withdrawals.erase(id)
   for (const id of orders) tables.subscribers.delete(id, null)
+  for (const id of orders) tables.records.erase(id, index)
   if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }

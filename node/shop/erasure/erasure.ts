@@ -44,6 +44,8 @@ export type ErasureReport = {
   withdrawals: number
   /** Whether the mailing list has the address, in any status. */
   isSubscriber: boolean
+  /** The number of personal records, which include the queued e-mails of extensions. */
+  records: number
   /** The number of invoices and credit notes of these orders. */
   invoices: number
   /**

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
+import { dayMs } from '../../util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
@@ -11,6 +12,8 @@ import type { UserService } from '../accounts/accounts.ts'
 import { accountByEmail } from '../accounts/queries.ts'
 import { getRetainedUntil, getRetentionCutoff } from '../invoices/retention.ts'
 import { isErasable } from '../orders/changes/pending-erasure.ts'
+import type { RecordRows } from '../records/records-table.ts'
+import type { RecordService } from '../records/records.ts'
 import type { SubscriberService } from '../subscribers/subscribers.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
@@ -22,6 +25,7 @@ import {
   erasePreviousEmails,
   continueErasure,
   expireBuyers,
+  eraseRecords,
 } from './commands.ts'
 import {
   emailChangesSchema,
@@ -58,7 +62,7 @@ const withdrawalsOfPerson = query('withdrawals-of-person', {
   request: z.object({ emailKey: text(), afterId: text().max(40) }),
   response: z.array(orderIdSchema),
 })
-type OrdersReport = Omit<ErasureReport, 'withdrawals' | 'isSubscriber'>
+type OrdersReport = Omit<ErasureReport, 'withdrawals' | 'isSubscriber' | 'records'>
 type Visitor = (ids: OrderId[]) => Promise<unknown>
 type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
@@ -68,14 +72,24 @@ type Page = z.infer<typeof ordersOfPerson.response>
  * background.
  */
 export class ErasureService {
-  readonly #context: Core<WithdrawalRows>
+  readonly #context: Core<WithdrawalRows & RecordRows>
   readonly #users: UserService
   readonly #subscribers: SubscriberService
+  readonly #records: RecordService
+  /** When this node last started a purge of deleted personal records, in monotonic time. */
+  #purgedAtMs: number
 
-  constructor(context: Core<WithdrawalRows>, users: UserService, subscribers: SubscriberService) {
+  constructor(
+    context: Core<WithdrawalRows & RecordRows>,
+    users: UserService,
+    subscribers: SubscriberService,
+    records: RecordService,
+  ) {
     this.#context = context
     this.#users = users
     this.#subscribers = subscribers
+    this.#records = records
+    this.#purgedAtMs = context.clock.monotonicMs()
     context.log.handleQuery(ordersOfPerson, (request) => this.#findOrders(request))
     context.log.handleQuery(claimedOrders, ({ user }) => {
       const { accounts, orders } = context.stores.shop
@@ -106,8 +120,14 @@ export class ErasureService {
     try {
       for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0; hasErased = true)
         await log.submit(eraseOrders, { orders })
-      // Anybody can register any address, so only a verified one speaks for its subscription.
-      if (account.isEmailVerified === true && (await this.#eraseSubscriber(account.email))) hasErased = true
+      // Anybody can register any address, so only a verified one speaks for its subscription and records.
+      if (account.isEmailVerified === true) {
+        if (await this.#eraseSubscriber(account.email)) hasErased = true
+        await this.#visitRecords(account.email, async (ids) => {
+          await log.submit(eraseRecords, { ids })
+          hasErased = true
+        })
+      }
       await this.#users.endSessions(eraseAccount, { user, previousHash: account.passwordHash })
     } catch (error) {
       if (hasErased) rethrowAfterSideEffect('some of the account’s data was erased', error)
@@ -118,12 +138,18 @@ export class ErasureService {
   /**
    * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked
    * guests, every order with this e-mail in its contact or on an invoice, every withdrawal with it, and its
-   * subscription. Case and surrounding whitespace are ignored.
+   * subscription and personal records. Case and surrounding whitespace are ignored.
    * @throws `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
     const isSubscriber = (await this.#subscribers.find(email)) !== null
-    return { ...(await this.#visit(email)), withdrawals: await this.#visitWithdrawals(email), isSubscriber }
+    const withdrawals = await this.#visitWithdrawals(email)
+    return {
+      ...(await this.#visit(email)),
+      withdrawals,
+      isSubscriber,
+      records: await this.#visitRecords(email),
+    }
   }
 
   /**
@@ -139,11 +165,33 @@ export class ErasureService {
       await log.submit(erasePreviousEmails, { changes })
     await this.#visitWithdrawals(email, (ids) => log.submit(eraseWithdrawals, { ids }))
     const isSubscriber = await this.#eraseSubscriber(email)
+    const records = await this.#visitRecords(email, (ids) => log.submit(eraseRecords, { ids }))
     // The account is erased last, because a retry needs it to find the remaining orders. A concurrent request
     // may erase it first.
     if (report.account !== null)
       await log.submit(eraseAccount, { user: report.account }, { waitLocal: true }).catch(ignoreNotFound)
-    return { ...report, withdrawals, isSubscriber }
+    return { ...report, withdrawals, isSubscriber, records }
+  }
+
+  /** Calls `visit` with each page of the personal records of an address, and returns their number. */
+  async #visitRecords(email: string, visit?: Visitor): Promise<number> {
+    for (let count = 0, afterId = ''; ;) {
+      const { items, needsPurge } = await this.#records.listPersonal(email, afterId)
+      // A record that was deleted earlier may have been this person's.
+      if (items.length > 0 || needsPurge) await visit?.(items.map(({ id }) => id))
+      if (items.length === 0) return count
+      count += items.length
+      afterId = items.at(-1)!.id
+    }
+  }
+
+  /** A purge reads all files, so deleted personal records share one a day. */
+  async #purgeDeletedRecords(): Promise<void> {
+    const { clock, log, shop } = this.#context
+    if (clock.monotonicMs() - this.#purgedAtMs < dayMs) return
+    if (!log.mayRunJobs() || !shop.records.personal.needsPurge()) return
+    await log.submit(eraseRecords, { ids: [] })
+    this.#purgedAtMs = clock.monotonicMs()
   }
 
   /** Returns whether the mailing list had the address. */
@@ -244,6 +292,7 @@ export class ErasureService {
       while (log.mayRunJobs() && stores.shop.erasures.nextJob() !== null)
         await log.submit(continueErasure, {}, { waitLocal: true })
       await this.#expireBuyers()
+      await this.#purgeDeletedRecords()
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ code: error.code }, 'failed to continue an erasure; retrying')

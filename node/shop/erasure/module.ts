@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { ordersModule } from '../orders/module.ts'
+import { recordsModule } from '../records/module.ts'
 import { subscribersModule } from '../subscribers/module.ts'
 import { withdrawalsModule } from '../withdrawals/module.ts'
 import {
@@ -11,6 +12,7 @@ import {
   eraseSubscriber,
   eraseWithdrawals,
   expireBuyers,
+  eraseRecords,
 } from './commands.ts'
 import { ErasureService } from './erasures.ts'
 import { Purger } from './purger.ts'
@@ -18,19 +20,20 @@ import { Purger } from './purger.ts'
 /** Erasure of personal data (GDPR, article 17). */
 export const erasureModule = defineModule({
   name: 'erasure',
-  needs: [accountsModule, ordersModule, withdrawalsModule, subscribersModule],
+  needs: [accountsModule, ordersModule, withdrawalsModule, subscribersModule, recordsModule],
   commands: [
     eraseAccount,
     continueErasure,
     eraseOrders,
     eraseWithdrawals,
     eraseSubscriber,
+    eraseRecords,
     erasePreviousEmails,
     expireBuyers,
   ],
   digest: null,
-  create: (core, { users, subscribers }) => ({
-    erasures: new ErasureService(core, users, subscribers),
-    purger: new Purger(core),
+  create: (core, { users, subscribers, records }) => ({
+    erasures: new ErasureService(core, users, subscribers, records),
+    purger: new Purger(core, records),
   }),
 })

@@ -1,8 +1,9 @@
 import { writeDurably } from '../../core/sqlite/group-commit.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { isSoukError, ignoreExpected } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
 import type { AccountContext } from '../accounts/accounts-table.ts'
+import type { RecordService } from '../records/records.ts'
 
 const pollIntervalMs = 2_000
 /**
@@ -18,11 +19,13 @@ const overdueMs = 600_000
 /** Wipes the bytes of erased personal data from all of this node's files. An interrupted wipe starts over. */
 export class Purger {
   readonly #context: AccountContext
+  readonly #records: RecordService
   /** Counts the snapshots that replaced `shop.db`. */
   #replacements = 0
   #warnAtMs = 0
 
-  constructor(context: AccountContext) {
+  constructor(context: AccountContext, records: RecordService) {
+    this.#records = records
     this.#context = context
     context.stores.shop.replaced.on(() => {
       this.#replacements += 1
@@ -75,7 +78,9 @@ export class Purger {
     // snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
-    if (stores.shop.applied().index === 0) return true
+    // A non-voter learns of an erasure and of its deleted records by different streams.
+    if (stores.shop.applied().index === 0)
+      return (await this.#records.catchUp().catch(ignoreExpected)) === true
     // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a
     // catalog-only snapshot deletes them.
     const primary = primaryTracker.primary()

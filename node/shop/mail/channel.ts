@@ -15,6 +15,7 @@ import type { EventFeed } from '../events/feed.ts'
 import { isByStaff, isPaidOrShipped, isSale } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
+import type { RecordRows } from '../records/records-table.ts'
 import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import type { SubscriberRows } from '../subscribers/subscribers-table.ts'
@@ -24,6 +25,7 @@ import { MailLimiter } from './limiter.ts'
 import { mailRunSetting, mailSetting, type Mail } from './mail.ts'
 import { mailSenderRpcs } from './messages.ts'
 import { sendTimeoutMs, smtpConnections, type MailPorts } from './port.ts'
+import { findQueuedMail, type QueuedMail } from './queued.ts'
 import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
 
@@ -40,6 +42,7 @@ export const mailPolicy: QueuePolicy = {
 /** The dependencies of the mail services. */
 export type MailContext = Core<
   FeedRows &
+    RecordRows &
     Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> &
     Pick<SubscriberRows, 'subscribers'> & { readonly mail: ProgressTable }
 > &
@@ -67,6 +70,8 @@ export class MailChannel implements Channel<MailResult> {
     order: new MailLimiter(dayMs),
     account: new MailLimiter(hourMs),
     subscription: new MailLimiter(dayMs),
+    queuedByVisitor: new MailLimiter(dayMs),
+    queuedByShop: new MailLimiter(dayMs),
     orderCopy: new MailLimiter(hourMs),
     withdrawalCopy: new MailLimiter(hourMs),
   }
@@ -127,6 +132,7 @@ export class MailChannel implements Channel<MailResult> {
    */
   admit(reader: string, event: FeedEvent, to: string): MailResult | null {
     const { settings, clock } = this.#context
+    if (this.#findQueued(event)?.cause === 'purchase') return null
     const order = this.#findOrder(event)
     const isCopy = toAudience(reader) === 'merchant'
     const isExempt =
@@ -199,6 +205,10 @@ export class MailChannel implements Channel<MailResult> {
     return type.startsWith('order.') ? this.#context.stores.shop.orders.get(subject as OrderId) : null
   }
 
+  #findQueued({ type, subject }: Pick<FeedEvent, 'type' | 'subject'>): QueuedMail | null {
+    return type === 'mail.queued' ? findQueuedMail(this.#context.stores.shop.records, subject) : null
+  }
+
   #isVoidOrder(event: FeedEvent): boolean {
     const order = this.#findOrder(event)
     return order !== null && !isSale(order.status)
@@ -207,6 +217,7 @@ export class MailChannel implements Channel<MailResult> {
   /** Returns the client that caused an e-mail, if it is known. A canceled order has none. */
   #findClient({ type, subject }: FeedEvent): string | null {
     const { accounts, subscribers, unpaid } = this.#context.stores.shop
+    if (type === 'mail.queued') return this.#findQueued({ type, subject })?.client ?? null
     if (type === 'subscriber.requested') return subscribers.get(subject)?.request?.client ?? null
     if (type === 'account.password-forgotten' || type === 'account.verification-requested')
       return accounts.getResetClient(subject as UserId)
@@ -217,6 +228,10 @@ export class MailChannel implements Channel<MailResult> {
   #findLimiter(reader: string, { type, subject, number }: FeedEvent): { limiter: MailLimiter; id: string } {
     const { order, account, subscription, orderCopy, withdrawalCopy } = this.#limiters
     if (reader === 'subscribers') return { limiter: subscription, id: String(number) }
+    if (reader === 'queued') {
+      const isByShop = this.#findQueued({ type, subject })?.cause === 'shop'
+      return { limiter: this.#limiters[isByShop ? 'queuedByShop' : 'queuedByVisitor'], id: String(number) }
+    }
     const [ofOrder, other] =
       toAudience(reader) === 'merchant' ? [orderCopy, withdrawalCopy] : [order, account]
     const id = type === 'order.placed' ? subject : String(number)

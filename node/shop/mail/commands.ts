@@ -1,8 +1,18 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
-import { succeeded } from '../../core/log/outcome.ts'
+import { succeeded, failed } from '../../core/log/outcome.ts'
+import { text } from '../../util/id-schemas.ts'
 import { createCheckpointSchema } from '../events/delivery/delivery.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
+import type { AppendEvent } from '../events/events-table.ts'
+import type { RecordRows } from '../records/records-table.ts'
+import {
+  listExpiredMails,
+  queuedCountsMax,
+  queuedKind,
+  queuedMailSchema,
+  type queuedEventTypes,
+} from './queued.ts'
 import { mailReaders } from './readers.ts'
 import { failedMailsMax } from './status.ts'
 
@@ -14,4 +24,36 @@ export const saveMailProgress = command('mail.checkpoint', {
   // An e-mail that waits is checkpointed every second, and a restore discards this progress.
   isHousekeeping: () => true,
   apply: ({ mail }: { readonly mail: ProgressTable }, checkpoint) => succeeded(mail.put(checkpoint)),
+})
+
+const expiredPerCommandMax = 500
+
+type Rows = RecordRows & { readonly appendMailEvent: AppendEvent<typeof queuedEventTypes> }
+
+/** Queues an e-mail, unless one with this `id` is kept. `owner` comes from `toComparableEmail`. */
+export const queueMail = command('mail.queue', {
+  level: 1,
+  body: z.object({ id: text().min(1).max(64), owner: text().min(1).max(1_000), mail: queuedMailSchema }),
+  apply({ records, appendMailEvent }: Rows, { id, owner, mail }, position) {
+    if (records.getHead(queuedKind, id) !== null) return succeeded(null)
+    if (records.count(queuedKind) >= queuedCountsMax[mail.cause])
+      return failed('conflict', 'extensions have queued too many emails in the last seven days')
+    // With escaped slashes, a stranger's text can't name an image, which a restore would then miss.
+    const json = JSON.stringify({ ...mail, queuedAtMs: position.atMs }).replaceAll('/', String.raw`\/`)
+    const place = records.set({ kind: queuedKind, id, json }, position.index)
+    appendMailEvent('mail.queued', records.personal.assign(place, owner, position))
+    return succeeded(null)
+  },
+})
+
+/** Deletes the next expired e-mails, and returns whether there were any. */
+export const expireMails = command('mail.expire', {
+  level: 1,
+  body: z.object({}),
+  result: z.boolean(),
+  apply({ records }: RecordRows, _body, { index, atMs }) {
+    const ids = listExpiredMails(records, atMs, expiredPerCommandMax)
+    for (const id of ids) records.delete(queuedKind, id, index)
+    return succeeded(ids.length > 0)
+  },
 })

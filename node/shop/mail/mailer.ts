@@ -1,15 +1,21 @@
+import { hash } from 'node:crypto'
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
+import { hourMs } from '../../util/durations.ts'
+import { toComparableEmail } from '../../util/email.ts'
 import { ignoreExpected, SoukError } from '../../util/errors.ts'
-import { every, noPrimary } from '../../util/timing.ts'
+import { every, noPrimary, repeatingTask } from '../../util/timing.ts'
 import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
 import type { PatiencePort } from '../events/delivery/failing.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, type MailContext } from './channel.ts'
+import { expireMails, queueMail } from './commands.ts'
 import { mailRunSetting, audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
 import { MailPreviews } from './previews.ts'
+import { listExpiredMails, type QueuedMail } from './queued.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
 import { watchMail } from './troubles.ts'
@@ -52,6 +58,26 @@ export class MailService {
       this.#retryIfReconfigured()
       this.#dispatcher.tick()
     })
+    repeatingTask(this.#context, hourMs, () => this.#expire(), 'failed to delete expired e-mails')
+  }
+
+  /**
+   * Queues an e-mail, once for each `key` and recipient within seven days.
+   * @throws `conflict` if too many are kept, `no-primary`, `outcome-unknown`
+   */
+  async queue(key: string, mail: QueuedMail): Promise<void> {
+    const owner = toComparableEmail(mail.to)
+    await this.#context.log.submit(queueMail, {
+      id: hash('sha256', JSON.stringify([key, owner])),
+      owner,
+      mail,
+    })
+  }
+
+  async #expire(): Promise<void> {
+    const { log, shop, clusterTime } = this.#context
+    while (log.mayRunJobs() && listExpiredMails(shop.records, getTrustedMs(clusterTime), 1).length > 0)
+      if ((await log.submit(expireMails, {}).catch(ignoreExpected)) !== true) return
   }
 
   async flushBeforeStop(): Promise<void> {

@@ -6,19 +6,31 @@ import { ordersModule } from '../orders/module.ts'
 import { recordsModule } from '../records/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { subscribersModule } from '../subscribers/module.ts'
-import { saveMailProgress } from './commands.ts'
+import { saveMailProgress, expireMails, queueMail } from './commands.ts'
 import { MailService } from './mailer.ts'
 import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
+import { findQueuedMail, queuedEventTypes, queuedMailSchema } from './queued.ts'
 
 /** At-least-once delivery of e-mails about the event feed. */
 export const mailModule = defineModule({
   name: 'mail',
   needs: [recordsModule, settingsModule, eventsModule, ordersModule, subscribersModule],
   meta: { mail_progress: 'voters' },
-  rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
+  rows: ({ connection, meta }, { events }) => ({
+    mail: new ProgressTable(connection, meta, 'mail_progress'),
+    appendMailEvent: events.createAppender(queuedEventTypes),
+  }),
   rpcs: [mailReportRpc, resendMailRpc, retryMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],
-  commands: [saveMailProgress],
+  commands: [saveMailProgress, queueMail, expireMails],
+  events: {
+    types: queuedEventTypes,
+    payload: {
+      /** Absent if it has expired or was erased. */
+      queuedMail: queuedMailSchema,
+    },
+    load: ({ records }, { subject }) => ({ queuedMail: findQueuedMail(records, subject) }),
+  },
   digest: null,
   counters: {
     mail_attempts_total: 'E-mail deliveries that were attempted while this node was primary.',

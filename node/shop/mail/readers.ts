@@ -1,18 +1,19 @@
 /**
- * The readers of the feed. Customers have four, so that no e-mail waits behind a backlog of PDFs or of
- * requests to subscribe, and no password reset behind a sale.
+ * The readers of the feed. Customers have five, so that no e-mail waits behind a backlog of PDFs or of
+ * requests to subscribe or of an extension's e-mails, and no password reset behind a sale.
  */
 
 import type { ReaderState } from '../events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** The names of the readers. */
-export const mailReaders = [...audiences, 'invoices', 'accounts', 'subscribers'] as const
+export const mailReaders = [...audiences, 'invoices', 'accounts', 'subscribers', 'queued'] as const
 
 /** Returns the reader that sends an audience's e-mails about a type of event. */
 export function toReader(audience: Audience, type: string): string {
   if (audience === 'merchant') return audience
   if (type === 'invoice.issued') return 'invoices'
+  if (type === 'mail.queued') return 'queued'
   if (type.startsWith('subscriber.')) return 'subscribers'
   return type.startsWith('account.') ? 'accounts' : audience
 }

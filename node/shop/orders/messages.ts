@@ -6,6 +6,7 @@ import { rpc } from '../../core/network/messages.ts'
 import { clientIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
 import { keySchema } from '../carts/messages.ts'
+import { offerSchema } from '../quotes/offer.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 
@@ -18,6 +19,8 @@ const orderRequestSchema = z.object({
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
   client: clientIdSchema.optional(),
+  offer: offerSchema.optional(),
+  checkedLines: text().max(64).optional(),
   /**
    * See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old
    * value.

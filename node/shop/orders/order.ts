@@ -14,6 +14,7 @@ import type { CartView } from '../carts/cart.ts'
 import { variantReferenceShape } from '../catalog/variant.ts'
 import { discountRefusalSchema } from '../discounts/discount.ts'
 import { creditSchema } from '../quotes/credits.ts'
+import type { Offer } from '../quotes/offer.ts'
 import { quoteSchema } from '../quotes/quote.ts'
 import { shortageSchema } from '../stock/stock.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
@@ -389,6 +390,10 @@ export type OrderRequest = OrderDetails & {
    * See `OrderTerms`. It is not part of the request's hash either, so a retry may come from another network.
    */
   client?: string | undefined
+  /** What extensions add to the quote. No client can set it, and a retry may have another. */
+  offer?: Offer | undefined
+  /** From `hashContents`: the lines for which extensions were asked. Any others are a changed cart. */
+  checkedLines?: string | undefined
 }
 
 /**

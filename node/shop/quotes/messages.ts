@@ -4,6 +4,7 @@ import { text } from '../../util/id-schemas.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 import { cartViewSchema } from '../carts/cart.ts'
 import { discountRefusalSchema } from '../discounts/discount.ts'
+import { offerSchema } from './offer.ts'
 import { quoteSchema } from './quote.ts'
 import { shippingOptionSchema } from './shipping.ts'
 
@@ -15,6 +16,7 @@ export const quoteQuery = query('cart-quote', {
     destination: addressSchema.pick({ country: true, region: true, postalCode: true, city: true }).optional(),
     shippingMethod: text().optional(),
     discountCode: text().optional(),
+    offer: offerSchema.optional(),
   }),
   response: z.object({
     quote: quoteSchema,

@@ -17,6 +17,7 @@ import {
   type QuoteChoices,
   type QuoteLine,
   type QuoteResult,
+  getBuyerExemption,
 } from './quote.ts'
 import type { TaxRules } from './tax.ts'
 
@@ -106,7 +107,7 @@ export class PricingTable {
 
   /** Prices lines with the current settings and catalog. */
   quote(lines: readonly PricedLine[], choices: QuoteChoices): QuoteResult {
-    return quote(this.#withAttributes(lines, choices.discount?.excluded), choices, this.rules())
+    return quote(this.#withAttributes(lines, choices), choices, this.rules())
   }
 
   /**
@@ -120,8 +121,10 @@ export class PricingTable {
         shipping.map(({ rate }) => rate),
         taxes.flatMap(({ parts = [] }) => (parts.length > 1 ? parts.map(({ rate }) => rate) : [])),
       ])
+    const detailed = this.#withAttributes(lines)
+    const exemption = getBuyerExemption(placed)
     const describeAt = (destination: Destination): string =>
-      describe(priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules()))
+      describe(priceLines(detailed, destination, placed.shippingMethod, this.rules(), undefined, exemption))
     const now = describeAt(to)
     const isSameRegion = from.country === to.country && from.region === to.region
     return now === describe(placed) || (isSameRegion && now === describeAt(from))
@@ -137,14 +140,14 @@ export class PricingTable {
     return shippingOptions.find(({ name }) => name === placed.shippingMethod?.name)?.price ?? null
   }
 
-  #withAttributes(lines: readonly PricedLine[], excluded?: readonly VariantId[]): QuoteLine[] {
-    const isRated = hasRates(this.settings().value)
+  #withAttributes(lines: readonly PricedLine[], { discount, offer }: QuoteChoices = {}): QuoteLine[] {
+    const isRated = offer !== undefined || hasRates(this.settings().value)
     return lines.map(({ variant, unitPrice, quantity, isPriceFinal }) => {
       return {
         unitPrice,
         quantity,
         isPriceFinal,
-        isExcluded: excluded?.includes(variant),
+        isExcluded: discount?.excluded?.includes(variant),
         ...(isRated ? this.#getAttributes(variant) : defaultAttributes),
       }
     })

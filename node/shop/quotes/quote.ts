@@ -9,7 +9,8 @@ import {
   type FreeShipping,
 } from '../discounts/discount.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
-import { exemptionSchema } from './exemption.ts'
+import { exemptionSchema, type Exemption } from './exemption.ts'
+import { addOffered, type Offer } from './offer.ts'
 import type { Destination } from './places.ts'
 import { parsePercent, scale, sum, sumPercents, wholePercent } from './rounding.ts'
 import {
@@ -20,7 +21,7 @@ import {
   type ShippingOption,
 } from './shipping.ts'
 import type { TaxPart, TaxRate } from './tax-rate.ts'
-import { findClassRate, findTax, type TaxRules } from './tax.ts'
+import { findClassRate, findTax, type TaxRules, toExempt } from './tax.ts'
 import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './totals.ts'
 
 export const quoteSchema = totalsSchema.extend({
@@ -33,6 +34,8 @@ export const quoteSchema = totalsSchema.extend({
   taxCountry: text().optional(),
   /** Why the destination has no tax. */
   exemption: exemptionSchema.optional(),
+  /** Set if `exemption` is the buyer's instead, from an offer. An edit and an exchange keep it. */
+  isBuyerExempt: z.literal(true).optional(),
   /** Set if the shop charges tax, but had neither a rate nor an exemption for the destination. */
   lacksTaxRate: z.literal(true).optional(),
   /** Set if the lines cost less than in the catalog, because the tax of the shop's location came off. */
@@ -71,6 +74,12 @@ export type QuoteChoices = {
   readonly discount?: AppliedDiscount | undefined
   /** A method with a price that staff have set. It applies whatever the rates say. */
   readonly ownShipping?: ShippingOption | undefined
+  readonly offer?: Offer | undefined
+}
+
+/** Returns the exemption that an offer has given an order. */
+export function getBuyerExemption(placed: Quote | undefined): Exemption | undefined {
+  return placed?.isBuyerExempt ? placed.exemption : undefined
 }
 
 /** A quote, and the shipping methods to choose from, in the merchant's order. */
@@ -117,8 +126,14 @@ function waive(
 /**
  * Returns the taxes of a quote's lines and shipping at a destination, and the unit prices that apply there.
  */
-function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: TaxRules) {
-  const tax = findTax(rules, destination)
+function applyTax(
+  lines: readonly QuoteLine[],
+  destination: Destination,
+  rules: TaxRules,
+  exemption?: Exemption,
+) {
+  const usual = findTax(rules, destination)
+  const tax = exemption === undefined ? usual : toExempt(usual, exemption)
   const standard = tax.rates.get(null)
   const names = new Map<string, readonly TaxPart[] | undefined>()
   const charge = (found: TaxRate | undefined, isForShipping = false): string => {
@@ -160,7 +175,7 @@ function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: 
 
 /**
  * Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at
- * the shop's location.
+ * the shop's location, whatever the buyer's exemption, which may depend on the goods leaving the country.
  */
 export function priceLines(
   lines: readonly QuoteLine[],
@@ -168,9 +183,11 @@ export function priceLines(
   shippingMethod: ShippingOption | null,
   rules: TaxRules,
   discount?: Reduction,
+  buyerExemption?: Exemption,
 ): Omit<Quote, 'discountCode'> {
   const isAtHome = destination.country === undefined || shippingMethod?.pickup !== undefined
-  const taxed = applyTax(lines, isAtHome ? getHome(rules.settings) : destination, rules)
+  const exemption = shippingMethod?.pickup === undefined ? buyerExemption : undefined
+  const taxed = applyTax(lines, isAtHome ? getHome(rules.settings) : destination, rules, exemption)
   const totals = computeTotals({
     pricesIncludeTax: rules.settings.pricesIncludeTax,
     lines: taxed.lines,
@@ -178,7 +195,7 @@ export function priceLines(
     shipping: shippingMethod === null ? undefined : { price: shippingMethod.price, rate: taxed.shippingRate },
     names: taxed.names,
   })
-  return { ...totals, shippingMethod, ...taxed.facts }
+  return { ...totals, shippingMethod, ...taxed.facts, ...(exemption && { isBuyerExempt: true }) }
 }
 
 /**
@@ -187,16 +204,19 @@ export function priceLines(
  */
 export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules: TaxRules): QuoteResult {
   const { settings } = rules
-  const { discount, shippingMethod: wanted } = choices
+  const { discount, shippingMethod: wanted, offer } = choices
   const destination = choices.destination?.country === undefined ? getHome(settings) : choices.destination
   const reduction = discount?.value.type === 'free-shipping' ? undefined : discount?.value
   const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
-  const shipped = settings.shippingRates.length === 0 ? [] : lines.filter((line) => line.requiresShipping)
-  const rates = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
+  const needsMethod = settings.shippingRates.length > 0 || offer?.shipping !== undefined
+  const shipped = needsMethod ? lines.filter((line) => line.requiresShipping) : []
+  const found = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
+  const rates = offer?.replacesRates ? found.filter(({ pickup }) => pickup !== undefined) : found
   const excluded = sum(lines.map((line) => (line.isExcluded === true ? line.unitPrice * line.quantity : 0)))
   const value = subtotal - computeDiscount(subtotal - excluded, reduction)
   const weightGrams = sum(shipped.map((line) => (line.weightGrams ?? 0) * line.quantity))
-  const listed = listShippingOptions(rates, weightGrams, value)
+  const rated = listShippingOptions(rates, weightGrams, value)
+  const listed = offer && shipped.length > 0 ? addOffered(rated, offer, settings, destination.country) : rated
   const shippingOptions =
     discount?.value.type === 'free-shipping'
       ? waive(listed, discount.value, destination.country === settings.country)
@@ -213,7 +233,10 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
   const missing = addDiscount(threshold - excluded, reduction) + excluded - subtotal
   const isFree = listed.some((option, index) => option.price > shippingOptions[index]!.price)
   return {
-    quote: { ...priceLines(lines, destination, shippingMethod, rules, reduction), discountCode },
+    quote: {
+      ...priceLines(lines, destination, shippingMethod, rules, reduction, offer?.exemption),
+      discountCode,
+    },
     shippingOptions,
     shippingProblem,
     missingForFreeShipping: isFree || shippingMethod?.price === 0 || missing === Infinity ? null : missing,

@@ -24,6 +24,8 @@ export const shippingOptionSchema = z.object({
   deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
   /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
   pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
+  /** Set if an extension has offered it: its id of the service or the pickup point. */
+  code: text().min(1).max(100).optional(),
 })
 /** A shipping method with its price for one cart and destination. */
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
@@ -32,7 +34,7 @@ export type ShippingOption = z.infer<typeof shippingOptionSchema>
  * A shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null
  * conditions do not apply. Subtotals are after the discount.
  */
-export const shippingRateSchema = shippingOptionSchema.extend({
+export const shippingRateSchema = shippingOptionSchema.omit({ code: true }).extend({
   countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
   /**
    * In the countries of these places, the rate covers only them. There it replaces the method's less specific

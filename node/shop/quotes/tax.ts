@@ -2,6 +2,7 @@
 
 import { isInEuropeanUnion } from '../../util/european-union.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
+import type { Exemption } from './exemption.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'
 import { findPostalRates } from './postal-rates.ts'
 import { foldCity, isCurrent, isLocal, type TaxRate } from './tax-rate.ts'
@@ -99,4 +100,11 @@ export function findTax(rules: TaxRules, destination: Destination): DestinationT
 /** Returns the rate of a tax class, or else the standard rate. */
 export function findClassRate({ rates }: DestinationTax, taxClass: string | null): TaxRate | undefined {
   return rates.get(taxClass) ?? rates.get(null)
+}
+
+/** Returns the tax of an exempt buyer: none, and prices that include the shop's own tax lose it. */
+export function toExempt({ country }: DestinationTax, exemption: Exemption): DestinationTax {
+  const place = { country: country ?? otherCountries, region: null, postalPrefix: null, taxClass: null }
+  const rate: TaxRate = { ...place, rate: '0', shipping: 'untaxed', exemption, deductsHomeTax: true }
+  return { country, rates: new Map([[null, rate]]) }
 }

@@ -1,3 +1,4 @@
+import { toComparableEmail } from '../../util/email.ts'
 import { assert, SoukError, staleRevisionMessage } from '../../util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '../../util/field-errors.ts'
 import { withValues } from '../../util/message.ts'
@@ -144,8 +145,9 @@ export class Batch {
   /** Makes the batch depend on a revision. Every read while the batch is being built calls it. */
   require(condition: Condition, readRevision = 0): void {
     this.#newestRead = Math.max(this.#newestRead, readRevision)
-    const { kind, id } = condition
-    this.#conditions.set(id === undefined ? kind : `${kind}/${id}`, condition)
+    const { kind, id, naming } = condition
+    const key = id === undefined ? kind : `${kind}/${id}`
+    this.#conditions.set(naming === undefined ? key : `${kind} ${naming.product}`, condition)
   }
 
   /**
@@ -164,7 +166,8 @@ export class Batch {
         withValues('one request can change at most {count} URLs', { count: renamesMax }),
       )
     // The revision of a kind covers its records.
-    const isNeeded = ({ kind, id }: Condition): boolean => id === undefined || !this.#conditions.has(kind)
+    const isNeeded = ({ kind, id, naming }: Condition): boolean =>
+      (id ?? naming) === undefined || !this.#conditions.has(kind)
     return {
       conditions: [...this.#conditions.values()].filter(isNeeded),
       changes,
@@ -218,6 +221,7 @@ export class Batch {
       ...(detailFields.length === 0 ? { json: whole } : { json: pick(false), details: pick(true) }),
       ...(products.size > 0 && { products: [...products] }),
       ...(position !== undefined && { position }),
+      ...(codec.getOwner && { owner: toComparableEmail(codec.getOwner(after)) }),
       ...(countMax !== undefined && { limit: { countMax, plural } }),
     }
   }

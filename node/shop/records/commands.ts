@@ -6,6 +6,7 @@ import { text } from '../../util/id-schemas.ts'
 import { withValues, nested } from '../../util/message.ts'
 import { largeSettingSizeBytesMax } from '../../util/stored-size.ts'
 import { changesMax } from './messages.ts'
+import { describeNaming } from './product-ids.ts'
 import type { RecordRows, RecordsTable } from './records-table.ts'
 
 /** The kind of the rows that hold settings. */
@@ -23,6 +24,8 @@ const conditionSchema = z.object({
   kind: text().max(40),
   /** Without it, `revision` is that of the kind. */
   id: text().optional(),
+  /** Narrows a kind to the records that name this product id. See `describeNaming`. */
+  naming: z.object({ product: text(), count: z.int().min(0) }).optional(),
   /** 0 for a record that must not exist. */
   revision: z.int().min(0),
 })
@@ -39,6 +42,8 @@ const changeSchema = z
     json: jsonSchema.nullable(),
     details: jsonSchema.optional(),
     products: z.array(text()).optional(),
+    /** The address of the person whose record it is, from `toComparableEmail`. */
+    owner: text().min(1).max(1_000).optional(),
     /** The record's new place, from 1, after the earlier changes of the command. */
     position: z.int().min(1).optional(),
     /** The most records of the kind, and what the error calls them. */
@@ -63,7 +68,11 @@ const bodySchema = z.object({
 /** The body of `records.write`. */
 export type RecordsWrite = z.infer<typeof bodySchema>
 
-function isMet(records: RecordsTable, { kind, id, revision }: Condition): boolean {
+function isMet(records: RecordsTable, { kind, id, naming, revision }: Condition): boolean {
+  if (naming !== undefined) {
+    const now = describeNaming(records.listNaming(kind, naming.product))
+    return now.revision === revision && now.count === naming.count
+  }
   return (
     revision === (id === undefined ? records.kindRevision(kind) : (records.getHead(kind, id)?.revision ?? 0))
   )
@@ -94,15 +103,19 @@ export const writeRecords = command('records.write', {
   body: bodySchema,
   result: z.int(),
   isHousekeeping: ({ isHousekeeping }) => isHousekeeping,
-  apply({ records }: RecordRows, { conditions, changes }, { index }) {
+  apply({ records }: RecordRows, { conditions, changes }, position) {
+    const { index } = position
     if (!conditions.every((one) => isMet(records, one))) return staleRevision(records.newestIndex())
     for (const [kind, ofKind] of Map.groupBy(changes, (change) => change.kind)) {
       const refusal = checkKind(records, kind, ofKind)
       if (refusal !== null) return refusal
     }
-    for (const { json, ...change } of changes)
+    for (const { json, owner, ...change } of changes)
       if (json === null) records.delete(change.kind, change.id, index)
-      else records.set({ ...change, json }, index)
+      else {
+        const place = records.set({ ...change, json }, index)
+        if (owner !== undefined) records.personal.assign(place, owner, position)
+      }
     return succeeded(index)
   },
   audit: (_rows, body) => () => body.audit,

@@ -18,6 +18,8 @@ export type Codec<Value> = {
   readonly countMax?: number
   readonly plural?: string
   readonly urlPrefix?: string | undefined
+  /** Returns the e-mail address of the person whose record it is. It is then erased with that person. */
+  getOwner?(this: void, value: Value): string
   /** Returns `value` with `map` applied to each product handle in it. It must change nothing else. */
   mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
   /** Returns the audit entries of a change. A value is undefined while it does not exist. */
@@ -81,7 +83,7 @@ function mapHandles(handles: unknown, map: (handle: string) => string): unknown 
 
 /**
  * Declares an ordered list of records that every node stores. It needs no registration: pass it to the
- * methods of `node.records`. Records must hold no personal data of shoppers. See README.md.
+ * methods of `node.records`. For personal data of shoppers, see README.md.
  */
 export function defineRecords<
   Schema extends z.ZodObject,

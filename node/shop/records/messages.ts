@@ -30,3 +30,6 @@ export const recordChanges = tableChanges({
   row: rowSchema,
   pageSize: changesMax,
 })
+
+/** The most personal records in a page, and so in one command of an erasure. */
+export const personalPageLength = 100

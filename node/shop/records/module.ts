@@ -7,7 +7,7 @@ import { RecordService } from './records.ts'
 /** The merchant's lists, such as collections and pages, replicated to every node. */
 export const recordsModule = defineModule({
   name: 'records',
-  tables: { records: 'every-node', record_products: 'every-node' },
+  tables: { records: 'every-node', record_products: 'every-node', personal_records: 'voters' },
   migrations: {
     shop: [
       // Without rowids, SQLite would read a large row whole whenever it compares that row's key.
@@ -33,6 +33,17 @@ export const recordsModule = defineModule({
         PRIMARY KEY (kind, slot, product)
       ) WITHOUT ROWID;
       CREATE INDEX record_products_by_product ON record_products (product, kind);`,
+      {
+        level: 1,
+        additive: `CREATE TABLE personal_records (
+          id TEXT PRIMARY KEY,
+          email_key TEXT NOT NULL,
+          kind TEXT NOT NULL,
+          slot INTEGER NOT NULL
+        ) WITHOUT ROWID;
+        CREATE INDEX personal_records_by_email ON personal_records (email_key, id);
+        CREATE INDEX personal_records_by_slot ON personal_records (kind, slot);`,
+      },
     ],
   },
   rows: ({ connection }) => ({ records: new RecordsTable(connection) }),

@@ -5,7 +5,7 @@
 
 import type { LogIndex } from '../../util/ids.ts'
 import type { Stored } from './kind.ts'
-import type { RecordsTable } from './records-table.ts'
+import type { RecordsTable, NamingRecord } from './records-table.ts'
 
 /** The kind with the ids of renamed handles. The dot keeps `records.write` from changing it. */
 export const productIdsKind = 'products.ids'
@@ -42,5 +42,16 @@ export function keepProductId(table: RecordsTable, from: string, to: string, ind
   for (const [handle, id] of pairs) {
     table.set({ kind: productIdsKind, id: handle, json: JSON.stringify(id) }, index)
     table.set({ kind: productHandlesKind, id, json: JSON.stringify(handle) }, index)
+  }
+}
+
+/**
+ * Returns what identifies a state of the records that name a product. Adding or changing one raises the
+ * newest revision, and anything else lowers the count.
+ */
+export function describeNaming(records: readonly NamingRecord[]): { revision: LogIndex; count: number } {
+  return {
+    revision: records.reduce((max, { revision }) => Math.max(max, revision), 0),
+    count: records.length,
   }
 }

@@ -3,6 +3,7 @@ import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import type { RecordRow } from './messages.ts'
+import { PersonalTable } from './personal-table.ts'
 import { findPositionBetween } from './positions.ts'
 
 /** A page of the change stream ends with the log entry that reaches one of these limits. */
@@ -15,6 +16,9 @@ export type RecordRows = ClusterRows & { readonly records: RecordsTable }
 
 /** Where a record is stored, and when it last changed. */
 type Head = Pick<RecordRow, 'slot' | 'revision' | 'position'>
+/** A record that names a product. */
+export type NamingRecord = Omit<Head, 'slot'> & { readonly id: string }
+
 /** What a command stores. `previousId` is the id until now. `position` counts from 1. */
 type Write = Pick<RecordRow, 'kind' | 'json'> & {
   readonly id: string
@@ -29,6 +33,7 @@ type Write = Pick<RecordRow, 'kind' | 'json'> & {
  * tombstone in its slot, and the kind's next new record takes that slot. So tombstones need no expiry.
  */
 export class RecordsTable {
+  readonly personal: PersonalTable
   readonly #connection: Connection
   readonly #newest: CachedMax
   readonly #newestBuiltIn: CachedMax
@@ -36,6 +41,7 @@ export class RecordsTable {
 
   constructor(connection: Connection) {
     this.#connection = connection
+    this.personal = new PersonalTable(connection)
     this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM records')
     this.#newestBuiltIn = new CachedMax(
       connection,
@@ -62,9 +68,9 @@ export class RecordsTable {
   }
 
   /** Returns the ids and revisions of a kind, in order. It reads only an index. */
-  list(kind: string): { id: string; revision: LogIndex }[] {
-    const sql = 'SELECT id, revision FROM records WHERE kind = ? AND id IS NOT NULL ORDER BY position'
-    return this.#connection.all(sql, kind)
+  list(kind: string, limit = -1): { id: string; revision: LogIndex }[] {
+    const sql = 'SELECT id, revision FROM records WHERE kind = ? AND id IS NOT NULL ORDER BY position LIMIT ?'
+    return this.#connection.all(sql, kind, limit)
   }
 
   count(kind: string): number {
@@ -79,11 +85,11 @@ export class RecordsTable {
     return head && this.#connection.numbers(sql, kind, head.position)[0]!
   }
 
-  /** Returns the ids of the records that name a product, in the order of their slots. */
-  listNaming(kind: string, productId: string): string[] {
-    const sql = `SELECT id FROM record_products CROSS JOIN records USING (kind, slot)
+  /** Returns the records that name a product, in the order of their slots. */
+  listNaming(kind: string, productId: string): NamingRecord[] {
+    const sql = `SELECT id, revision, position FROM record_products CROSS JOIN records USING (kind, slot)
       WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY record_products.slot`
-    return this.#connection.all<{ id: string }>(sql, productId, kind).map(({ id }) => id)
+    return this.#connection.all(sql, productId, kind)
   }
 
   /** Returns whether a record of any kind names a product. */
@@ -106,14 +112,22 @@ export class RecordsTable {
     const slot = head?.slot ?? this.#findFreeSlot(kind)
     const placed = head !== null && position === undefined ? head.position : this.#place(kind, slot, position)
     this.put({ kind, slot, id, revision, position: placed, json, details, products })
+    return { kind, slot }
   }
 
   /** Deletes a record, in a command. */
   delete(kind: string, id: string, revision: LogIndex): void {
     const slot = this.getHead(kind, id)?.slot
     if (slot === undefined) return
+    this.personal.release({ kind, slot })
     // A database whose column `json` holds anything but JSON counts as damaged.
     this.put({ kind, slot, id: null, revision, position: '', json: 'null', details: '', products: [] })
+  }
+
+  /** Deletes the personal record with an erasure id, if there is one, in a command. */
+  erase(erasureId: string, revision: LogIndex): void {
+    const found = this.personal.get(erasureId)
+    if (found !== null) this.delete(found.kind, found.recordId, revision)
   }
 
   #findFreeSlot(kind: string): number {

@@ -2,14 +2,17 @@ import { z } from 'zod'
 import type { ChangePuller } from '../../core/log/change-puller.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
+import { toComparableEmail } from '../../util/email.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { TimeSlice, Watermark } from '../../util/timing.ts'
 import { Batch, type Follower } from './batch.ts'
 import { writeRecords, type RecordsWrite } from './commands.ts'
 import { getId, type Codec, type RecordKind, type Stored } from './kind.ts'
 import { recordChanges } from './messages.ts'
+import { personalRecordSchema, type PersonalRecord } from './personal-table.ts'
 import type { RecordRows } from './records-table.ts'
 import { Replica } from './replica.ts'
 
@@ -26,6 +29,11 @@ const recordsPerTick = 20
 const confirmationTtlMs = 10_000
 
 const revisionQuery = query('records-revision', { level: 1, request: z.object({}), response: z.int() })
+const personalQuery = query('records-of-person', {
+  level: 1,
+  request: z.object({ emailKey: text(), afterId: text().max(40) }),
+  response: z.object({ items: z.array(personalRecordSchema), needsPurge: z.boolean() }),
+})
 
 /**
  * Reads records from the local replica, which normally lags by under a second, and changes them by the log.
@@ -59,6 +67,10 @@ export class RecordService {
     this.#newest = new Watermark(clock, () => this.newestRevision())
     this.#puller = changes.replicate(recordChanges, stores.shop.records, () => this.#refresh())
     log.handleQuery(revisionQuery, () => this.newestRevision())
+    log.handleQuery(personalQuery, ({ emailKey, afterId }) => {
+      const { personal } = stores.shop.records
+      return { items: personal.page(emailKey, afterId), needsPurge: personal.needsPurge() }
+    })
     for (const emitter of [announcer.received, announcer.announced])
       emitter.on((message) => {
         const index = recordChanges.announcement.read(message)[recordChanges.field] ?? 0
@@ -94,7 +106,32 @@ export class RecordService {
    * Returns the ids of the records whose `productsField` has a handle, from an index. They are not sorted.
    */
   listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
-    return this.#getReplica(kind).listNaming(handle)
+    return this.#getReplica(kind)
+      .listNaming(handle)
+      .map(({ id }) => id)
+  }
+
+  /** Like `list`, for the records whose `productsField` has a handle. */
+  listWithProduct<Summary>(kind: RecordKind<unknown, Summary>, handle: string): readonly Summary[] {
+    return this.#getReplica(kind).listNamingSummaries(handle) as Summary[]
+  }
+
+  /**
+   * Returns the next personal records of any spelling of an address, of all kinds. See `PersonalTable`.
+   * @throws `no-primary`
+   */
+  async listPersonal(email: string, afterId = ''): Promise<{ items: PersonalRecord[]; needsPurge: boolean }> {
+    return await this.#core.log.query(personalQuery, { emailKey: toComparableEmail(email), afterId })
+  }
+
+  /**
+   * Waits briefly for every change that has committed, and returns whether the local replica has them.
+   * @throws `no-primary`
+   */
+  async catchUp(): Promise<boolean> {
+    const revision = await this.#core.log.query(revisionQuery, {})
+    await this.waitForRevision(revision)
+    return this.newestRevision() >= revision
   }
 
   /**
@@ -174,7 +211,7 @@ export class RecordService {
       return this.#build(build)
     } catch (error) {
       if (!isSoukError(error) || !['precondition-failed', 'not-found'].includes(error.code)) throw error
-      await this.waitForRevision(await this.#core.log.query(revisionQuery, {}))
+      await this.catchUp()
       return this.#build(build)
     }
   }

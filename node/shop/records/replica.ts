@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Logger } from '../../util/clock.ts'
 import { LruMap } from '../../util/lru.ts'
@@ -6,9 +7,9 @@ import { warnOfUnknownField } from '../../util/stored.ts'
 import type { Condition } from './commands.ts'
 import type { Codec, Stored } from './kind.ts'
 import type { RecordRow } from './messages.ts'
-import { findProductHandle, productIdsKind, toProductId } from './product-ids.ts'
+import { findProductHandle, productIdsKind, toProductId, describeNaming } from './product-ids.ts'
 import { parseReadable } from './readable.ts'
-import type { RecordsTable } from './records-table.ts'
+import type { RecordsTable, NamingRecord } from './records-table.ts'
 
 /** How many characters of JSON a node keeps parsed, per kind. Summaries do not count. */
 const cacheLengthMax = 8_000_000
@@ -45,7 +46,7 @@ export class Replica<Value> {
   #list: Stored<readonly unknown[]> = { value: [], revision: 0 }
   readonly #readEntry: (id: string) => Entry<Value>
   readonly #readRevision: () => number
-  readonly #readNaming: (handle: string) => string[]
+  readonly #readNaming: (handle: string) => NamingRecord[]
 
   constructor(codec: Codec<Value>, context: ReplicaContext) {
     this.#codec = codec
@@ -60,7 +61,7 @@ export class Replica<Value> {
     this.#readNaming = trackReads({
       version,
       read: (handle: string) => table.listNaming(codec.kind, toProductId(table, handle)),
-      fingerprint: (ids) => JSON.stringify(ids),
+      fingerprint: (records) => hash('sha1', JSON.stringify(records)),
     })
   }
 
@@ -97,13 +98,26 @@ export class Replica<Value> {
     return [...this.#summaries].filter(([, { value }]) => value === undefined).map(([id]) => id)
   }
 
-  /** Returns the ids of the records that name a product. */
-  listNaming(handle: string): string[] {
-    const { kind } = this.#codec
-    // A write depends on the whole kind, but a cached page only on the result.
-    const revision = this.#context.table.kindRevision(kind)
-    this.#context.onRead({ kind, revision }, revision)
-    return this.#readNaming(handle)
+  /** Returns the records that name a product. Neither a write nor a cached page depends on the others. */
+  listNaming(handle: string): NamingRecord[] {
+    const { table, onRead } = this.#context
+    const records = this.#readNaming(handle)
+    const { revision, count } = describeNaming(records)
+    onRead(
+      { kind: this.#codec.kind, naming: { product: toProductId(table, handle), count }, revision },
+      revision,
+    )
+    onRead({ kind: productIdsKind, revision: table.kindRevision(productIdsKind) }, 0)
+    return records
+  }
+
+  /** Returns the valid summaries of `listNaming`, in order. */
+  listNamingSummaries(handle: string): unknown[] {
+    const sorted = this.listNaming(handle).toSorted((one, other) => (one.position < other.position ? -1 : 1))
+    return sorted.flatMap(({ id, revision }) => {
+      const known = this.#summaries.get(id)
+      return (known?.revision === revision ? known.value : this.#loadSummary(id)) ?? []
+    })
   }
 
   /** Call it before a record is replaced. A refusal instead could keep staff from revoking a key. */

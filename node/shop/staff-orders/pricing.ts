@@ -17,7 +17,7 @@ import {
   valueKept,
   type Credit,
 } from '../quotes/credits.ts'
-import type { Quote, QuoteResult } from '../quotes/quote.ts'
+import { type Quote, type QuoteResult, getBuyerExemption } from '../quotes/quote.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from '../quotes/rounding.ts'
 import { computeTotals, sumGross, totalsSchema, type Totals } from '../quotes/totals.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
@@ -82,7 +82,11 @@ function quoteDraft(
   })
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
-  const choices = { destination, discount, shippingMethod }
+  const exemption = getBuyerExemption(base?.quote)
+  // No hook runs for staff, so the order keeps what it was offered.
+  const shipping = placed?.code === undefined ? undefined : [placed]
+  const offer = (exemption ?? shipping) && { exemption, shipping }
+  const choices = { destination, discount, shippingMethod, offer }
   const rated = pricing.quote(lines, choices)
   const price = draft.shippingPrice ?? (draft.exchange || keepsShipping(tables, subject, discount) ? 0 : null)
   if (price === null) return rated
@@ -356,5 +360,5 @@ export function toStoredItems({ pricing }: OrderRows, { quote, ...items }: Price
   const isSum =
     quote.discount === 0 && quote.shipping.length === 0 && quote.taxes.every(({ rate }) => rate === '0')
   const isPlain = isSum && !hasRates(pricing.settings().value) && !quote.discountCode && !quote.shippingMethod
-  return isPlain ? items : { ...items, quote }
+  return isPlain && !quote.isBuyerExempt ? items : { ...items, quote }
 }

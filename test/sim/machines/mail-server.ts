@@ -35,13 +35,13 @@ export class SimMailServer {
  * its type and that id.
  */
 export const composePlainMail: ComposeMail = async (
-  { type, subject, order, account, subscriber }: ShopEvent,
+  { type, subject, order, account, subscriber, queuedMail }: ShopEvent,
   audience,
 ) => {
-  if ((order ?? account ?? subscriber) === undefined) return null
+  if ((order ?? account ?? subscriber ?? queuedMail) === undefined) return null
   const to =
     audience === 'merchant'
       ? 'merchant@sim.test'
-      : (subscriber?.email ?? account?.email ?? order?.contact?.email ?? 'guest@sim.test')
+      : (queuedMail?.to ?? subscriber?.email ?? account?.email ?? order?.contact?.email ?? 'guest@sim.test')
   return { to, senderName: 'Shop', subject: `${type} ${subject}`, text: '', html: '', attachments: [] }
 }

@@ -83,7 +83,7 @@ export function computeBudgets(shoppers: number): Budgets {
     discountCodes: count(1 / 6, 200),
     payments: count(2, 2_000),
     accountChanges: count(0.5, 500),
-    // Each is a log entry, and stays in the audit log.
+    // Each is a log entry.
     extensionWrites: { address: scale(factor, 0.5, 500) },
     feeds: { address: { perSecond: 1 / 60, burst: 10 } },
     // A PDF takes a few tenths of a second on a worker thread. Links open it without a session, so its order

@@ -31,7 +31,17 @@ export type FormState = {
 export type Field = {
   readonly name: string
   readonly label: string
-  readonly type?: 'text' | 'email' | 'tel' | 'password' | 'date' | 'url' | 'color' | 'file' | 'search'
+  readonly type?:
+    | 'text'
+    | 'number'
+    | 'email'
+    | 'tel'
+    | 'password'
+    | 'date'
+    | 'url'
+    | 'color'
+    | 'file'
+    | 'search'
   /** The autofill token for browsers (HTML, section 4.10.18.7). */
   readonly autocomplete?: string
   readonly inputMode?: 'decimal' | 'numeric' | 'email'

@@ -1,7 +1,6 @@
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
-import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { sessionLifetimeMs } from '../../../core/limits.ts'
@@ -11,6 +10,7 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
 import { toShownItems } from '../../catalog/shown-prices.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
+import { isPricedByAddress } from '../../quotes/hooks.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import type { VariantSelector } from '../actions.ts'
@@ -68,9 +68,10 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
 /**
  * Renders a cart's total. In a shop with rates it is an estimate for the shop's own location, and says so.
  */
-export function estimateHtml({ i18n, node }: AppContext, cart: CartView, estimate: CartQuote): Html {
+export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuote): Html {
+  const { i18n, node } = shop
   const settings = node.quotes.settings().value
-  if (!hasRates(settings)) return totalsHtml(i18n, estimate.quote, cart.currency, undefined, 'total')
+  if (!isPricedByAddress(shop)) return totalsHtml(i18n, estimate.quote, cart.currency, undefined, 'total')
   const note =
     estimate.quote.shippingMethod === null
       ? i18n.t('cart.estimateLater')
@@ -110,14 +111,14 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: LineSele
   const item = findItem(cart, selector)
   const title = itemTitle(i18n, item)
   const { quotes } = shop.node
-  const isSubtotal = hasRates(quotes.settings().value) || quotes.estimate(cart).quote.discount > 0
+  const isSubtotal = isPricedByAddress(shop) || quotes.estimate(cart).quote.discount > 0
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'
   const total = sum(toShownItems(shop.node, cart).map(({ lineTotal }) => lineTotal))
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />
       ${quantity} × ${title}<br />
-      ${metadataHtml(item)} ${backorderRemark(shop, item)}
+      ${metadataHtml(shop, item)} ${backorderRemark(shop, item)}
       <small>${i18n.t(totalKey, { total: i18n.money(total, cart.currency) })}</small>
     </p>
     <div class="next">

@@ -31,6 +31,7 @@ import { toShownItems } from '../../catalog/shown-prices.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
 import { createGuest, deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
+import { checkChange } from '../fields.ts'
 import { chargeMetadata, metadataHtml, newMetadataField, readMetadataFields } from '../metadata.ts'
 import { isAvailable } from '../serializers.ts'
 import { cartNotices } from '../slots.ts'
@@ -147,7 +148,8 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   >
     ${thumbnail}
     <div class="item-details breakable">
-      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`} ${metadataHtml(item)}
+      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
+      ${metadataHtml(shop, item)}
       <small class="subline"
         >${i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices)}</small
       >
@@ -277,9 +279,7 @@ async function cartErrorResult(
   const key = isSoukError(error) ? cartErrors[error.code] : undefined
   if (key === undefined) throw error
   const text =
-    isSoukError(error) && error.data['field'] === 'metadata'
-      ? shop.i18n.t('cart.metadataWrong', { max: metadataValueLengthMax })
-      : shop.i18n.t(key, { max: quantityMax })
+    ((error as SoukError).data['text'] as string | undefined) ?? shop.i18n.t(key, { max: quantityMax })
   const cart = await shop.node.carts.view(shopper.claims.user)
   const view = cartView(shop, cart, await estimateCart({ shop, context }, cart), { error: text })
   if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
@@ -297,10 +297,19 @@ function requireQuantity(typed: number | null, min: number): number {
  * Returns the line that a form names.
  * @throws `invalid-request`
  */
-function readLine(form: z.output<typeof addForm>) {
+function readLine(i18n: I18n, form: z.output<typeof addForm>) {
   const { data, success } = newMetadataField.safeParse(form.metadata)
-  if (!success) throw new SoukError('invalid-request', 'metadata: not valid', { field: 'metadata' })
-  return withMetadata(toSelector(form), data)
+  if (success) return withMetadata(toSelector(form), data)
+  const text = i18n.t('cart.metadataWrong', { max: metadataValueLengthMax })
+  throw new SoukError('invalid-request', 'metadata: not valid', { text })
+}
+
+/** @throws `invalid-request` with a `text` for the shopper */
+function requireValidFields(shop: AppContext, change: CartChange): void {
+  const text = checkChange(shop, change)
+    .map(({ message }) => message)
+    .join(' ')
+  if (text !== '') throw new SoukError('invalid-request', 'metadata: not valid', { text })
 }
 
 /** The cookie that tells an addition from its repetition, in a browser without JavaScript. */
@@ -320,8 +329,9 @@ function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, chan
 
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
   const count = requireQuantity(form.quantity, 1)
-  const selector = readLine(form)
+  const selector = readLine(shop.i18n, form)
   const change = { kind: 'add', ...selector, quantity: count } as const
+  requireValidFields(shop, change)
   const { cart } = await shop.node.carts.change(
     shopper.claims.user,
     change,
@@ -341,7 +351,7 @@ function changedText(
 ): Html {
   const { variant, sku, title, was } = form
   const total = i18n.money(quoted.quote.total, cart.currency)
-  const line = readLine(form)
+  const line = readLine(i18n, form)
   const item = findItem(cart, line)
   if (item !== undefined)
     return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
@@ -360,8 +370,9 @@ async function change({ shop, context, shopper, form }: CartFormRequest<z.output
   // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like
   // retries.
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
-  const selector = readLine(form)
+  const selector = readLine(shop.i18n, form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))
+  requireValidFields(shop, wanted)
   const { cart } = await shop.node.carts.change(shopper.claims.user, wanted, idempotencyKey)
   chargeMetadata({ shop, context }, shopper.claims.user, cart, wanted)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }

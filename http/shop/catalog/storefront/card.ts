@@ -12,6 +12,7 @@ import { findBackorderDate } from '../backorders.ts'
 import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
 import { toShownProduct } from '../shown-prices.ts'
+import { productCardNotes } from '../slots.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
 import { findDefaultVariant } from './options.ts'
@@ -86,7 +87,7 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
     <span class="card-details"
       ><span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
       ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
-      ${colors(i18n, product)}</span
+      ${productCardNotes.render(shop, product)}${colors(i18n, product)}</span
     >
     ${badge}
   </a>`

@@ -10,7 +10,7 @@ import { alert, hidden, itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { FormValues, Content } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -18,7 +18,7 @@ import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
 import { toShownProduct } from '../shown-prices.ts'
-import { productBlocks, productBreadcrumbs, productViews } from '../slots.ts'
+import { productBlocks, productBreadcrumbs, productViews, productInputs } from '../slots.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { deliveryNotes, stockNote } from './delivery.ts'
@@ -107,12 +107,20 @@ function variantChoice(
  * Without it, a button does, and the server resolves the variant on submit. The form has no idempotency key,
  * because all visitors get the same page: `cart.js` adds one, or else the server derives it from a cookie.
  */
-function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+function buyForm(
+  shop: SharedContext,
+  product: Product,
+  chosen: VariantSelection,
+  inputs: Content,
+  quantity = '1',
+): Html {
   const { i18n, node } = shop
   const isSoldOut = node.stock.isSoldOut(chosen.variant.id)
   const path = productPath(product.handle)
   const showChoice = html`<noscript>
-    <button class="link" formmethod="get" formaction="${path}">${i18n.t('product.showChoice')}</button>
+    <button class="link" formmethod="get" formaction="${path}" formnovalidate>
+      ${i18n.t('product.showChoice')}
+    </button>
   </noscript>`
   const badge =
     findFormerPrice(chosen.variant) && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
@@ -127,14 +135,14 @@ function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection
         hx-get="${path}"
         hx-trigger="change"
         hx-sync="this:replace"
-        hx-include="closest form"
+        hx-include="form.add .options, form.add .buy"
         hx-target="#product"
         hx-select="#product"
         hx-swap="outerMorph"
       >
         ${variantChoice(shop, product, chosen)}
       </div>
-      ${stockNote(shop, chosen.variant)}
+      ${inputs}${stockNote(shop, chosen.variant)}
       <div class="buy row">
         <input
           type="number"
@@ -206,6 +214,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
   // Only the form sends a quantity, when the shopper has chosen an option.
   const isChoice = 'quantity' in query
+  const inputs = productInputs.render(shop, { product: stored, typed: query })
   const topics =
     tags.length === 0
       ? ''
@@ -217,7 +226,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         ${vendor === '' ? '' : html`<p class="vendor breakable">${filterLink('vendor', vendor)}</p>`}
         <h1>${title}</h1>
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
-        ${buyForm(shop, product, chosen, query['quantity'])}
+        ${buyForm(shop, product, chosen, inputs, query['quantity'])}
         ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
         <div class="description">${safeDescription(product.description)}</div>
         ${productBlocks.render(shop, { product, variant })}

@@ -19,6 +19,7 @@ import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { ListedProduct } from '../actions.ts'
 import { findBackorderDate } from '../backorders.ts'
 import { productPath, variantPath } from '../paths.ts'
+import { productData } from '../slots.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
 
 /**
@@ -215,7 +216,9 @@ function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string
 export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
   const { handle, title, description, seoDescription, vendor, category, variants } = product
   const photos = listPhotos(product, chosen).map(({ src }) => src)
+  const added = productData.list(shop).flatMap(({ read }) => Object.entries(read(shop, product) ?? {}))
   const described = {
+    ...Object.fromEntries(added),
     ...(variants.length === 1 ? describeVariant : describeGroup)(shop, product, chosen),
     name: title,
     description: plainText(description, descriptionLengthMax) || seoDescription || undefined,

@@ -93,7 +93,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
         html`<span class="thumb"
           >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
         >`,
-        html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
+        html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}
         ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}`,
         html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),
@@ -272,7 +272,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       </div>
       <div>
         <div class="first customer">${customerCard(visit, order)} ${customerCards}</div>
-        ${orderMetadataCard(order)} ${sideCards}
+        ${orderMetadataCard(shop, order)} ${sideCards}
       </div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }

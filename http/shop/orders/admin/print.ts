@@ -22,6 +22,7 @@ import { table } from '../../../core/ui/components.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
+import { orderFieldsHtml } from '../metadata.ts'
 import { canChange, requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { createPickList, loadOrders, type PickList } from '../shipping/ready.ts'
@@ -32,13 +33,14 @@ import { selectionLimits, selectionPage } from './selection.ts'
 /** Without a shipment, the slip is for what is left to ship. */
 type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
 
-function packingTable({ i18n }: AppContext, { order, shipment }: Slip): Html {
+function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
+  const { i18n } = shop
   const method = order.quote?.shippingMethod?.name
   const detailed = withLineMetadata(order)
   const lines =
     shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, listContents(shipment))
   const rows = lines.map((line) => [
-    html`${line.title}<small>${line.sku}</small>${metadataHtml(line)}`,
+    html`${line.title}<small>${line.sku}</small>${metadataHtml(shop, line)}`,
     line.quantity,
     '☐',
   ])
@@ -66,7 +68,7 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
     </header>
     <address>${addressHtml(shop, order)}</address>
     ${packingTable(shop, slip)} ${note === undefined ? '' : html`<p>${i18n.t('sheet.note', { note })}</p>`}
-    ${collect === 0 ? '' : html`<p><strong>${due}</strong></p>`}
+    ${orderFieldsHtml(shop, order)} ${collect === 0 ? '' : html`<p><strong>${due}</strong></p>`}
     ${from === undefined ? '' : html`<footer>${from}</footer>`}
   </article>`
 }

@@ -130,7 +130,8 @@ function amountFields(state: FormState, order: OrderRecord): Html {
   ${optional('amount', t('Additional amount'), amountHint)}`
 }
 
-function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
+function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Html {
+  const { i18n } = shop
   const { quantities, values, shipping: shares } = getRemainder(order)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
@@ -138,7 +139,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
     [sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
-    html`${title}${lineMetadataHtml(order, line, 'staff')}<small>${details[line]}</small>`,
+    html`${title}${lineMetadataHtml(shop, order, line, 'staff')}<small>${details[line]}</small>`,
     unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])

@@ -99,7 +99,7 @@ function trackingFields(state: FormState, usualCarrier = ''): Html {
 }
 
 /** Renders an input for the units of each line that can be in a shipment, which starts at its default. */
-function unitsTable(order: OrderRecord, state: FormState, hasLeft: boolean): Html {
+function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasLeft: boolean): Html {
   const maxima = countShippable(order, hasLeft)
   const initial = countShippedByDefault(order, hasLeft).map(
     (units, line) => [`ship-${line}`, String(units)] as const,
@@ -110,7 +110,7 @@ function unitsTable(order: OrderRecord, state: FormState, hasLeft: boolean): Htm
       ? []
       : [
           [
-            html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}`,
+            html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}`,
             unitsInput({ ...state, typed }, `ship-${line}`, title, maxima[line]!),
           ],
         ],
@@ -118,13 +118,13 @@ function unitsTable(order: OrderRecord, state: FormState, hasLeft: boolean): Htm
   return table('list amounts lines returns', [], rows)
 }
 
-function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
+function quantitiesHtml(shop: AppContext, order: OrderRecord, state: FormState): Html | '' {
   const unshipped = countUnshipped(order)
   if (unshipped.reduce((total, units) => total + units, 0) < 2) return ''
   const isOpen = unshipped.some(
     (units, line) => (state.typed[`ship-${line}`] ?? String(units)) !== String(units),
   )
-  return disclosure(t('Select items for a partial shipment'), unitsTable(order, state, false), isOpen)
+  return disclosure(t('Select items for a partial shipment'), unitsTable(shop, order, state, false), isOpen)
 }
 
 /**
@@ -153,7 +153,7 @@ export function parcelLeftCard(
     'shipped',
     hidden({ hasLeft: 'true' }),
     html`<p>${effect}</p>`,
-    unitsTable(order, state, true),
+    unitsTable(shop, order, state, true),
     isPickup(order) ? '' : trackingFields(state),
     html`<button class="secondary">${t('Record shipment')}</button>`,
   )
@@ -210,7 +210,7 @@ export async function shipCard(
     order,
     'shipped',
     isPickup(order) ? '' : trackingFields(state, await suggestCarrier(shop, [order])),
-    quantitiesHtml(order, state),
+    quantitiesHtml(shop, order, state),
     order.holds === undefined || isInReview(order)
       ? ''
       : html`<label
@@ -289,7 +289,7 @@ export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: For
   const cards = listShipments(order).map((shipment) => {
     const { number, at, lines, overshipped = [] } = shipment
     const describe = ({ line, quantity }: LineUnits): Html =>
-      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(order, line, 'staff')}`
+      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(visit.shop, order, line, 'staff')}`
     const badge = html`<span class="badge hold">${t('Overshipped')}</span>`
     const items = [...lines.map(describe), ...overshipped.map((units) => html`${describe(units)} ${badge}`)]
     const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"

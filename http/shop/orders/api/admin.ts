@@ -13,6 +13,7 @@ import { pathId } from '../../../core/routes/input.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
+import { checkFields, requireFields } from '../../carts/fields.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
@@ -165,6 +166,7 @@ export const adminOrderRoutes = [
       if (body.metadata !== undefined) {
         requirePermission(staff, 'orders:write')
         const revision = parseRevision(shop, readIfMatch(context))
+        requireFields(checkFields(shop, 'checkout', body.metadata))
         await orders.updateMetadata({ order: id, metadata: body.metadata, revision })
         return respondWithOrder({ shop, staff }, (await orders.get(id)).order)
       }

@@ -4,7 +4,6 @@ import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import {
   paragraph,
   section,
@@ -15,6 +14,7 @@ import {
 } from '../../../core/ui/mail/content.ts'
 import { listMetadata, type TitledLine } from '../../carts/metadata.ts'
 import { listTotals } from '../../quotes/totals.ts'
+import { listOrderFields } from '../metadata.ts'
 import { isLinkable, getOrderLinks } from '../order-links.ts'
 import { nameMethod } from '../payment/brands.ts'
 import { findWayToPay, findPaymentUrl } from '../payment/provider.ts'
@@ -27,16 +27,17 @@ export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' |
   return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order) }]
 }
 
-function labelLine(line: TitledLine): string {
-  return [line.title, ...listMetadata(line)].join('\n')
+function labelLine(shop: AppContext, line: TitledLine): string {
+  return [line.title, ...listMetadata(shop, line)].join('\n')
 }
 
 /** Lists lines with their quantities, but without prices. */
 export function quantities(
+  shop: AppContext,
   lines: readonly (TitledLine & Pick<Row, 'variant'> & { quantity: number })[],
 ): Block[] {
   const rows = lines.map((line) => ({
-    label: labelLine(line),
+    label: labelLine(shop, line),
     value: `× ${line.quantity}`,
     variant: line.variant,
   }))
@@ -44,12 +45,13 @@ export function quantities(
 }
 
 /** Lists the lines and totals as they are now, and what was paid for them. */
-export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
+export function orderSummary(shop: AppContext, order: OrderRecord): Block[] {
+  const { i18n } = shop
   const { currency } = order
   const { lines, quote, total } = getCurrent(order)
   const items = lines.map((line) => ({
     variant: line.variant,
-    label: labelLine(line),
+    label: labelLine(shop, line),
     detail: describeLine(i18n, order, line),
     value: i18n.money(line.unitPrice * line.quantity, currency),
   }))
@@ -71,6 +73,7 @@ export function orderDetails(shop: AppContext, order: OrderRecord): Block[] {
     { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },
     { label: i18n.t('pay.method'), value: method === null ? '' : nameMethod(shop, order, method) },
     { label: i18n.t('checkout.note'), value: note },
+    ...listOrderFields(shop, order),
     { label: i18n.t('sheet.orderDate'), value: placedAt ? formatZonedTime(i18n, placedAt) : '' },
   ])
   return section(i18n.t('mail.details'), facts)

@@ -52,8 +52,10 @@ import {
   formatZonedTime,
 } from '../../../core/ui/mail/content.ts'
 import { recipientLines } from '../../addresses/billing.ts'
+import { listFields } from '../../carts/fields.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
+import { listOrderFields } from '../metadata.ts'
 import { isLinkable } from '../order-links.ts'
 import { formatCredited, listRefusalDetails } from '../storefront/components.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
@@ -108,7 +110,7 @@ function placed(shop: AppContext, order: OrderRecord, number: string, first?: Or
       ...(first === undefined ? [] : exchanged(i18n, order, first)),
       ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
-      ...orderSummary(i18n, order),
+      ...orderSummary(shop, order),
       ...orderDetails(shop, order),
       ...paragraph(isLinkable(order) ? i18n.t('mail.placed.address') : ''),
     ],
@@ -136,18 +138,24 @@ const paid: Compose = (shop, order, number) => {
     subject: i18n.t(balance > 0 ? 'mail.paid.subjectPartial' : 'mail.paid.subject', { number }),
     title: i18n.t('mail.paid.title'),
     intro: i18n.t('mail.paid.text', { number, amount: i18n.money(amount, currency) }),
-    blocks: [...remarks.flatMap(paragraph), ...refundDue(i18n, order), ...nextSteps(shop, order)],
+    blocks: [
+      ...remarks.flatMap(paragraph),
+      ...refundDue(i18n, order),
+      ...nextSteps(shop, order),
+      ...table('facts', listOrderFields(shop, order)),
+    ],
   }
 }
 
 /** Lists a shipment's items, and those that are still to come. */
-function shipmentItems(i18n: I18n, order: OrderRecord, shipment: Shipment): Block[] {
+function shipmentItems(shop: AppContext, order: OrderRecord, shipment: Shipment): Block[] {
+  const { i18n } = shop
   return [
     ...section(
       i18n.t(isPickup(order) ? 'mail.ready.items' : 'mail.shipped.items'),
-      quantities(pickLines(withLineMetadata(order), listContents(shipment))),
+      quantities(shop, pickLines(withLineMetadata(order), listContents(shipment))),
     ),
-    ...section(i18n.t('shipment.rest'), quantities(listUnshippedLines(withLineMetadata(order)))),
+    ...section(i18n.t('shipment.rest'), quantities(shop, listUnshippedLines(withLineMetadata(order)))),
   ]
 }
 
@@ -165,7 +173,7 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
     ...(isCollected ? [] : howToPay(shop, order)),
-    ...shipmentItems(i18n, order, shipment),
+    ...shipmentItems(shop, order, shipment),
     ...section(i18n.t('order.for'), address),
   ]
 }
@@ -187,7 +195,7 @@ const shipped: Compose = (shop, order, number) => {
       ...paragraph(pickup.instructions),
       ...orderLink(shop, order, 'button'),
       ...howToPay(shop, order),
-      ...shipmentItems(i18n, order, shipment),
+      ...shipmentItems(shop, order, shipment),
     ],
   }
 }
@@ -240,7 +248,7 @@ const cancelled: Compose = (shop, order, number) => {
       ...(order.exchangeFor ? exchangeCancelled(i18n, order, order.exchangeFor) : refundDue(i18n, order)),
       ...owesNothing,
       ...orderLink(shop, order, 'button'),
-      ...section(i18n.t('mail.cancelled.items'), quantities(lines)),
+      ...section(i18n.t('mail.cancelled.items'), quantities(shop, lines)),
     ],
   }
 }
@@ -271,7 +279,7 @@ const refunded: Compose = (shop, order, number) => {
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
       ...orderLink(shop, order, 'button'),
-      ...section(i18n.t('mail.refunded.items'), quantities(returned)),
+      ...section(i18n.t('mail.refunded.items'), quantities(shop, returned)),
     ],
   }
 }
@@ -290,10 +298,11 @@ const refundFailed: Compose = (shop, order, number) => {
 
 const reopened: Compose = (shop, order, number) => ({
   ...opening(shop.i18n, 'reopened', { number }),
-  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop, order)],
 })
 
-function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): Content {
+function refused(shop: AppContext, order: OrderRecord): Content {
+  const { i18n, shopUrl, branding } = shop
   const { reason = 'cart-changed', lines } = withLineMetadata(order)
   return {
     subject: i18n.t('mail.refused.subject', { shop: branding.brand.name }),
@@ -303,18 +312,23 @@ function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): C
       ...listRefusalDetails(i18n, order).flatMap(paragraph),
       ...paragraph(i18n.t('mail.refused.text')),
       { kind: 'button', label: i18n.t('cart.show'), url: `${shopUrl}/cart` },
-      ...section(i18n.t('checkout.summary'), quantities(lines)),
+      ...section(i18n.t('checkout.summary'), quantities(shop, lines)),
     ],
   }
 }
 
 /**
  * Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was
- * typed at checkout.
+ * typed at checkout. Declared fields that hold no words stay, such as a checked box or a day.
  */
-function omitTypedText(order: OrderRecord): OrderRecord {
+function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }
   for (const field of orderDetailFields) delete rest[field]
+  for (const { key, isFreeText, check } of listFields(shop, 'checkout')) {
+    const value = order.metadata?.[key]
+    if (value !== undefined && !isFreeText && check(shop.i18n, value) === null)
+      rest.metadata = { ...rest.metadata, [key]: value }
+  }
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 
@@ -338,7 +352,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
         confirmBy ? i18n.t('mail.merchant.orderConfirm', { time: formatZonedTime(i18n, confirmBy) }) : '',
       ),
       { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${id}` },
-      ...orderSummary(i18n, order),
+      ...orderSummary(shop, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
       ...orderDetails(shop, order),
     ],
@@ -367,7 +381,7 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
     if (record === undefined) return null
-    const order = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(record)
+    const order = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(shop, record)
     const { isRefusedLate, number } = order
     const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)
     return content ? { ...content, customer: record.contact?.email } : null

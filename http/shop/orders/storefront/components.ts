@@ -212,14 +212,15 @@ export function lineList(
 }
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
-function orderLines({ i18n, node }: AppContext, order: OrderRecord): Html | '' {
+function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
+  const { i18n, node } = shop
   if (order.lines.length === 0) return ''
   const { currency } = order
   const { lines, quote } = getCurrent(order)
   const rows = lines.map((line) => ({
     photo: privateThumbnail(node.catalog.variant(line.variant)?.image),
     title: line.title,
-    metadata: metadataHtml(line),
+    metadata: metadataHtml(shop, line),
     detail: describeLine(i18n, order, line),
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
@@ -298,7 +299,8 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
  * Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to
  * come.
  */
-function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
+function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
+  const { i18n } = shop
   const shipments = listShipments(order)
   const rest = listUnshippedLines(withLineMetadata(order))
   if (shipments[0] === undefined) return ''
@@ -307,7 +309,7 @@ function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
     html`<h2>${title}</h2>
       ${tracking}
       ${itemList(
-        lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(line)}`),
+        lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(shop, line)}`),
         'plain-list',
       )}`
   const sent = shipments.map((shipment) =>
@@ -355,7 +357,7 @@ export function orderContents(shop: AppContext, order: OrderRecord): Html {
     text &&
     html`<h2>${i18n.t(title)}</h2>
       <p>${text}</p>`
-  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(i18n, order)} ${orderLines(shop, order)}
+  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(shop, order)} ${orderLines(shop, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', order.paymentMethod && nameMethod(shop, order, order.paymentMethod))}`
 }

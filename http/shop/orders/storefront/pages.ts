@@ -33,9 +33,11 @@ import { addressDefaults } from '../../accounts/slots.ts'
 import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
+import { checkChange } from '../../carts/fields.ts'
 import { chargeMetadata } from '../../carts/metadata.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { requireOrder } from '../actions.ts'
+import { orderFieldsHtml } from '../metadata.ts'
 import { getOrderLinks } from '../order-links.ts'
 import { payLink, paymentNotice } from '../payment/notices.ts'
 import { findWayToPay, getPaymentProviders } from '../payment/provider.ts'
@@ -214,7 +216,7 @@ async function orderPage(visit: Visit, access: OrderAccess, message?: string) {
     <div>${staleNotice(i18n, found)} ${alert(problem)} ${doubt && notice(doubt)} ${head}</div>
     <div class="order-contents">${orderContents(shop, order)}</div>
     <div>
-      ${orderContact(i18n, order)}
+      ${orderContact(i18n, order)}${orderFieldsHtml(shop, order)}
       ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''} ${documents}
       ${isNew ? '' : orderHistory(i18n, order)} ${blocks} ${actions}
     </div>
@@ -313,6 +315,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
   const add = async (line: (typeof lines)[number]): Promise<boolean> => {
     const { variant, quantity, metadata } = line
     const change = { kind: 'add', variant, metadata, quantity: Math.min(quantity, quantityMax) } as const
+    if (checkChange(shop, change).length > 0) return false
     try {
       const { cart } = await shop.node.carts.change(
         user,

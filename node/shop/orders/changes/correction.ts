@@ -40,13 +40,19 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
 function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
   const { quote, lines, contact: before = {} } = order
   if (!quote?.shippingMethod || !isOpenStatus(order.status) || !needsDelivery(order)) return null
+  const { name, code } = quote.shippingMethod
+  if (code !== undefined) {
+    if (before.postalCode === contact.postalCode && before.region === contact.region) return null
+    const problem = withValues('an extension has offered “{name}” only for the previous address', { name })
+    return { problem, path: 'ignoreShippingRates' }
+  }
   // The rates may have changed since the order, so the old address is priced again too.
   const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
   if (price === was || price === quote.shippingMethod.price) return null
   const difference = price === null ? 'is not offered' : 'has another price'
   return {
     problem: withValues('the shipping method “{name}” {difference} for this address', {
-      name: quote.shippingMethod.name,
+      name,
       difference: nested(difference),
     }),
     path: 'ignoreShippingRates',

@@ -25,7 +25,7 @@ import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '
 import type { OrderRows } from '../orders-table.ts'
 import { getTimeToPayMs } from '../payment-methods.ts'
 import { planFulfillment } from '../shipments/fulfillment.ts'
-import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
+import { computeSubtotal, getShownTotal, pickPaymentMethod, getOffer } from './intent.ts'
 import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
 
 /** What every voter needs to know of a changed order, so that it need not read the row. */
@@ -168,8 +168,9 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   if (entered === null)
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
   const automatic = listAutomatic(tables, lines, at)
-  const choices = { destination: intent.contact, shippingMethod, discount: entered }
-  const isRated = hasRates(tables.pricing.settings().value)
+  const offer = getOffer(intent)
+  const choices = { destination: intent.contact, shippingMethod, discount: entered, offer }
+  const isRated = offer !== undefined || hasRates(tables.pricing.settings().value)
   const isPlain = !isRated && entered === undefined && automatic.length === 0
   const best = isPlain ? null : findBestQuote(tables, lines, choices, automatic, shown)
   if (best === null || (!isRated && best.quote.discountCode === null))

@@ -23,6 +23,7 @@ import {
   decodeCartToken,
   readShownTotal,
   sortBySku,
+  hashContents,
 } from '../../carts/pricing.ts'
 import type { RoutedOrderRequest } from '../messages.ts'
 import { pickPersonalData, type OrderRecord, type OrderRequest, type PersonalData } from '../order.ts'
@@ -130,7 +131,9 @@ function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
   const { lines, tags, dots } = document.checkout()
   const { matchesShown, ...seen } = priceAsShown(lines, input)
-  if (matchesShown || (lines.length > 0 && input.request.hash === '*'))
+  const { hash, checkedLines } = input.request
+  const isChecked = checkedLines === undefined || checkedLines === hashContents(lines)
+  if (isChecked && (matchesShown || (lines.length > 0 && hash === '*')))
     return { ...seen, tags, dots, verdict: 'agreed' }
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
@@ -154,6 +157,7 @@ function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['te
   return {
     ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client }),
     availabilityIndex,
+    ...(request.offer && { offer: JSON.stringify(request.offer) }),
   }
 }
 

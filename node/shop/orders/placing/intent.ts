@@ -1,12 +1,15 @@
 import { z } from 'zod'
 import { titleLengthMax } from '../../../../crdt/cart.ts'
+import { offerLengthMax } from '../../../../crdt/intents.ts'
 import { lineMetadataSchema, orderDetailsSchema } from '../../../../crdt/order-details.ts'
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
+import { tryParseJson } from '../../../util/json.ts'
 import { currencySchema, priceAmountMax } from '../../../util/money.ts'
 import { orderLinesMax } from '../../carts/cart.ts'
 import { variantReferenceShape } from '../../catalog/variant.ts'
 import { discountCodeSchema } from '../../discounts/discount.ts'
+import { offerSchema, type Offer } from '../../quotes/offer.ts'
 import { shippingMethodLengthMax } from '../../quotes/shipping.ts'
 import { paymentMethodSchema, type PaymentMethod } from '../payment-methods.ts'
 
@@ -51,8 +54,17 @@ export const orderIntentSchema = z.object({
     ...choiceFields,
     client: clientIdSchema.optional(),
     availabilityIndex: z.int().min(0),
+    offer: text()
+      .max(offerLengthMax)
+      .refine((json) => offerSchema.safeParse(tryParseJson(json)).success)
+      .optional(),
   }),
 })
+
+/** Returns the offer of a valid intent. */
+export function getOffer({ terms: { offer } }: OrderIntent): Offer | undefined {
+  return offer === undefined ? undefined : offerSchema.parse(JSON.parse(offer))
+}
 
 /** Returns the sum of an intent's lines, in minor units. */
 export function computeSubtotal({ lines }: OrderIntent): number {

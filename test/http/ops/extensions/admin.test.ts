@@ -51,7 +51,7 @@ test('admin pages check the login, the role and the origin, and are in the staff
   expect(done.text).toContain('Hallo &lt;b&gt;')
 })
 
-test('a write is checked, compares revisions, and is audited under the extension’s name', async () => {
+test('a write is checked, compares revisions, and from a public route is not audited', async () => {
   const extension = await install((souk) => {
     const fields = { id, count: { type: 'number', max: 9, label: 'Count' } } as const
     const counters = souk.defineRecords({ name: 'counters', idField: 'id', countMax: 1, fields })
@@ -74,8 +74,7 @@ test('a write is checked, compares revisions, and is audited under the extension
     tooMany: (await count('b')).status,
   }).toEqual({ beyondMax: 400, stale: 412, tooMany: 409 })
   const { json } = await fetchFrom(app, '/api/admin/audit-log?type=test:counters', { headers: asAdmin })
-  expect(json['items']).toHaveLength(4)
-  expect(json['items']![0]!['actor']).toEqual({ kind: 'extension', name: 'test' })
+  expect(json['items']).toEqual([])
 })
 
 test('the records that a new version rejects are reported, until staff correct or delete them', async () => {

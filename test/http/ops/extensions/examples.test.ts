@@ -1,4 +1,4 @@
-/** The blog, and the store finder of the guide. */
+/** The blog, and the code of the guides. */
 
 import { readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
@@ -6,11 +6,16 @@ import { parseDocument } from 'htmlparser2'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import blog from '../../../../examples/extensions/blog.ts'
+import { subscriptions } from '../../../../node/ops/extensions/channel.ts'
+import { mailRunSetting } from '../../../../node/shop/mail/mail.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { installExport } from '../../../fixtures/extensions.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '../../../fixtures/shop.ts'
+import { ada } from '../../../fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { mailingShop, readMails } from '../../shop/mail/mailbox.ts'
 import { skip } from '../../staff.ts'
+import { callAdmin, newBuyer } from './buyer.ts'
 
 const posts = '/admin/ext/blog/posts'
 const post = { title: 'Tea & <Cake>', handle: 'tea', day: '2001-02-03', teaser: 'At five', body: '**Hot**' }
@@ -107,4 +112,30 @@ test('the code of the guide is a store finder with settings', async () => {
     stale: 412,
   })
   expect((await clerk.get('/admin/ext/stores/settings')).text).toContain('value="5"')
+})
+
+test('the code of the other guides offers a courier, and mails a link that ends with its order', async () => {
+  const blocks = ['checkout', 'shoppers'].flatMap((name) => {
+    const guide = readFileSync(new URL(`../../../../docs/extending/${name}.md`, import.meta.url), 'utf8')
+    return guide.match(/(?<=```ts\n).*?(?=```)/gs)!
+  })
+  const source = stripTypeScriptTypes(`export function setup(souk) { ${blocks.join('')} }`)
+  const { setup } = (await import(`data:text/javascript,${encodeURIComponent(source)}`)) as { setup: unknown }
+  const app = await mailingShop({
+    extensions: [[await installExport({ apiVersion: 1, name: 'guide', role: 'orders', setup })]],
+  })
+  await app.node.settings.update(mailRunSetting, () => ({ id: 'run', after: 0 }))
+  await expect.poll(() => app.node.records.list(subscriptions)).toHaveLength(1)
+  const { json } = await (await newBuyer(app)).order({ contact: ada, shippingMethod: 'Bike courier' })
+  const change = (status: string) =>
+    callAdmin(app, 'PATCH', `orders/${String(json['id'])}`, { status, reference: status })
+  await change('paid')
+  const listLinks = async () =>
+    (await readMails(app)).flatMap(({ text }) => text.match(/\/warranty\S+/) ?? [])
+  await expect.poll(listLinks).toHaveLength(1)
+  const [link = ''] = await listLinks()
+  expect((await fetchFrom(app, link)).text).toBe('Warranty for S-000001')
+  await expect.poll(async () => (await callAdmin(app, 'GET', 'orders')).text).toContain('"channel":"web"')
+  await change('cancelled')
+  expect((await fetchFrom(app, link)).status).toBe(410)
 })

@@ -17,6 +17,8 @@ function createSlots(check: () => void): Required<Slots> {
   const show = <Result>(result: Result): Result => (check(), result)
   return {
     product: (_, { title }) => show(`part:product ${title}`),
+    card: () => show('part:card'),
+    productData: () => show({ award: 'part:productData' }),
     head: () => show('part:head'),
     menu: () => show([{ label: 'part:menu', href: '/a' }]),
     footer: () => show('part:footer'),
@@ -37,7 +39,7 @@ test('every page appears without a part that throws, and gets it back afterwards
   const clerk = await AdminClient.at(app)
   const listParts = async () => {
     const responses = await Promise.all([
-      ...['/products/lamp', '/sitemap.xml'].map((path) => fetchFrom(app, path)),
+      ...['/products', '/products/lamp', '/sitemap.xml'].map((path) => fetchFrom(app, path)),
       ...['/cart', `/orders/${id}`].map((path) => fetchFrom(app, path, { token })),
       ...['/admin', `/admin/orders/${id}`].map((path) => clerk.get(path)),
     ])
@@ -50,7 +52,9 @@ test('every page appears without a part that throws, and gets it back afterwards
   check = () => {}
   skip(app, degradedForMs)
   const withData = ['product Brass', 'cart LAMP', 'order $259.98', 'adminOrder placed']
-  expect(await listParts()).toEqual(new Set([...withData, 'head', 'menu', 'footer', 'sitemap', 'dashboard']))
+  expect(await listParts()).toEqual(
+    new Set([...withData, 'card', 'productData', 'head', 'menu', 'footer', 'sitemap', 'dashboard']),
+  )
 })
 
 test('a part that never answers delays few pages, and one that returns a promise none', async () => {

@@ -21,16 +21,24 @@ function listMembers(type: string): string {
  * Operators' code depends on these. Append new ones, and remove or rename none without a new `apiVersion`.
  */
 const frozen = {
-  Extension: 'apiVersion name setup gateways',
-  Souk: 'html defineRecords page route adminRecords adminForm adminRoute fill on style',
-  Shop: 'name url locale isCopy today t money richText image product find list listInvalid log',
-  WritableShop: 'write',
+  Extension: 'apiVersion name setup gateways role',
+  Souk:
+    'html defineRecords page route adminRecords adminForm adminRoute fill on style ' +
+    'lineFields checkoutFields quote',
+  Shop: 'name url locale isCopy today t money richText image product find list listInvalid log sign verify',
+  WritableShop: 'write api mail order',
   Batch: 'put delete',
-  HttpRequest: 'header text form signal',
+  HttpRequest: 'header text form signal shopper',
   Page: 'title body description image head',
-  Slots: 'product head menu footer sitemap cart order adminOrder dashboard',
+  Slots: 'product head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags image variants',
-  Order: 'id number status total balance lines',
+  Order: 'id number status total balance lines isPaid fields',
+  Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
+  Shopper: 'id email name isVerified',
+  Mail: 'key to subject text links order',
+  QuoteRequest: 'lines subtotal currency address fields shopper signal',
+  QuoteResult: 'shipping replacesRates taxExemption refusal',
+  ShippingOption: 'name code price deliveryDays',
   ShopEvent: 'id type timestamp data',
 }
 
@@ -40,7 +48,8 @@ test('the interface keeps its names', async () => {
     'Extension Souk Shop WritableShop Batch Text Html Content Field Fields Values Summary Stored ' +
       'InvalidRecord RecordsDefinition Records UrlParts HttpRequest Handler Reply Page Json File ' +
       'Permission MenuItem AdminAccess AdminPages AdminRecords AdminForm PrivatePart Slots Product Line ' +
-      'Order ShopEvent EventHandler',
+      'Order ShopEvent EventHandler Role ApiResponse Shopper Download Mail ShopperFields FieldValues ' +
+      'QuoteHook QuoteRequest QuoteResult ShippingOption',
   )
   let given = ''
   await install((souk) => void (given = Object.keys(souk).join(' ')))
@@ -59,6 +68,7 @@ const list = {
   countMax: 1,
   fields: { id: { type: 'handle', label: 'Id' } },
 } as const
+const email = { type: 'email', label: 'Email' } as const
 const menu = { section: 'store', label: 'A' } as const
 
 test.for<[string, (souk: Souk) => unknown]>([
@@ -84,6 +94,27 @@ test.for<[string, (souk: Souk) => unknown]>([
         nothing,
       ),
   ],
+  ['personField names a required', (souk) => souk.defineRecords({ ...list, personField: 'id' })],
+  [
+    'and no urlPrefix',
+    (souk) =>
+      souk.defineRecords({
+        ...list,
+        fields: { ...list.fields, email },
+        personField: 'email',
+        urlPrefix: '/a',
+      }),
+  ],
+  [
+    'the field email is declared twice',
+    (souk) => [souk.lineFields({ email }), souk.checkoutFields({ email })],
+  ],
+  ['has over 40 characters', (souk) => souk.lineFields({ ['a'.repeat(36)]: email })],
+  ['lengthMax', (souk) => souk.lineFields({ a: { type: 'text', label: 'A', lengthMax: 501 } })],
+  [
+    'only a POST',
+    (souk) => souk.adminRoute('GET', '/a', { permission: 'system', isSensitive: true }, nothing),
+  ],
   ['there is no event order.teleported', (souk) => souk.on('order.teleported', nothing)],
   ['Unrecognized key: "checkout"', (souk) => souk.fill({ checkout: nothing } as object)],
   ['permission', (souk) => souk.adminRoute('GET', '/a', {} as never, nothing)],
@@ -106,6 +137,7 @@ const gateways = [{ id: 'cash', create: nothing }]
 test.for<[string, unknown]>([
   ['must be an object with an apiVersion', undefined],
   ['it needs apiVersion 2, and this release has 1', { apiVersion: 2, name: 'a' }],
+  ['role', { apiVersion: 1, name: 'a', role: 'owner' }],
   ['lowercase letters', { apiVersion: 1, name: 'a:b' }],
   ['another extension has the name other', { apiVersion: 1, name: 'other' }],
   ['the gateway cash is declared twice', { apiVersion: 1, name: 'a', gateways }],

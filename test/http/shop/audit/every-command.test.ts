@@ -154,6 +154,7 @@ test('the log opens after every kind of command that it records, and names who s
       ],
     },
     'subscriber.unsubscribe': { id: orderId(8) },
+    'records.erase': { ids: [orderId(8)] },
     'subscriber.erase': { id: orderId(8) },
     'withdrawals.erase': { ids: [withdrawal.id] },
     'previous-emails.erase': { changes: [] },

@@ -185,7 +185,12 @@ test('the forms change a size, its text and the payment method, and undo an exch
   const confirm = /name="confirm" value="(\d+)"/.exec((await clerk.post(`${path}/edit`, form)).text)![1]!
   await clerk.post(`${path}/edit`, { ...form, confirm })
   const total = Number(confirm)
-  expect(toOrder(await read())).toMatchObject({ lines: [{ sku: 'SHIRT-M' }], total, balance: total })
+  const withoutExtensions = { node: app.node, fills: new Map() } as never
+  expect(toOrder(withoutExtensions, 'test', await read())).toMatchObject({
+    lines: [{ sku: 'SHIRT-M' }],
+    total,
+    balance: total,
+  })
   expect((await clerk.get('/admin/orders?sort=newest')).text).toContain(`$${(total / 100).toFixed(2)}`)
 
   const { revision = '' } = readFormFields((await clerk.get(path)).text, 'cancelled')
@@ -209,7 +214,11 @@ test('the forms change a size, its text and the payment method, and undo an exch
   const cancellation = readFormFields((await clerk.get(`/admin/orders/${second}`)).text, 'cancelled')
   expect(cancellation).toHaveProperty('voidsReturn')
   await clerk.post(`/admin/orders/${second}`, { ...cancellation, voidsReturn: 'true' })
-  expect(toOrder(await read())).toMatchObject({ lines: [{ sku: 'SHIRT-M' }], total, balance: 0 })
+  expect(toOrder(withoutExtensions, 'test', await read())).toMatchObject({
+    lines: [{ sku: 'SHIRT-M' }],
+    total,
+    balance: 0,
+  })
   expect((await readMails(app)).map(({ text }) => text).join()).not.toContain('a refund')
 
   const { json: third } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'c' })

@@ -20,6 +20,8 @@ test('each kind of command is audited, or is known not to come from staff', () =
     'backup.record-fork',
     'erasure.continue',
     'invoice-buyers.expire',
+    'mail.expire',
+    'mail.queue',
     'order.expire',
     'order.issue-held-invoice',
     'order.pack',

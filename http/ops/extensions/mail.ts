@@ -1,0 +1,59 @@
+/** `shop.mail`: decides which limit applies to an extension's e-mail, and queues it. */
+
+import { z } from 'zod'
+import { queuedMailSchema } from '../../../node/shop/mail/queued.ts'
+import { isPaidOrShipped } from '../../../node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { toComparableEmail } from '../../../node/util/email.ts'
+import { ignoreNotFound } from '../../../node/util/errors.ts'
+import { orderIdSchema } from '../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../core/context.ts'
+import { check } from '../../core/routes/input.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
+
+const { subject, text, links } = queuedMailSchema.shape
+const linkSchema = z.strictObject({
+  label: links.element.shape.label,
+  href: z
+    .string()
+    .max(2_200)
+    .regex(/^(\/|https?:\/\/)\S*$/),
+})
+const mailSchema = z.strictObject({
+  key: z.string().min(1),
+  to: z.string().nullable(),
+  subject,
+  text,
+  links: z.array(linkSchema).max(50).default([]),
+  order: z.string().optional(),
+})
+
+/**
+ * Returns the order with an id that may be any value, or null.
+ * @throws `no-primary`
+ */
+export async function findOrder({ node }: AppContext, given: unknown): Promise<OrderRecord | null> {
+  const id = orderIdSchema.safeParse(given).data
+  return id === undefined ? null : ((await node.orders.get(id).catch(ignoreNotFound))?.order ?? null)
+}
+
+async function isBuyer(shop: AppContext, to: string, id: string | undefined): Promise<boolean> {
+  const order = await findOrder(shop, id)
+  if (order === null || !isPaidOrShipped(order)) return false
+  return toComparableEmail(order.contact?.email ?? '') === toComparableEmail(to)
+}
+
+/** Queues an e-mail of the extension `name`. `client` identifies the visitor of a public route. */
+export async function queueMail(shop: AppContext, name: string, given: unknown, client?: string) {
+  const { key, order, ...mail } = check(mailSchema, given, 'mail')
+  // An order may have any text as its address, and a handler that threw would be retried for days.
+  const to = emailField.safeParse(mail.to).data
+  if (to === undefined || shop.node.isCopy() || !shop.node.mail.isOn()) return false
+  const cause = client !== undefined ? 'visitor' : (await isBuyer(shop, to, order)) ? 'purchase' : 'shop'
+  const absolute = mail.links.map(({ label, href }) => ({
+    label,
+    url: href.startsWith('/') ? shop.shopUrl + href : href,
+  }))
+  await shop.node.mail.queue(`${name} ${key}`, { ...mail, to, links: absolute, cause, client })
+  return true
+}

@@ -1,0 +1,97 @@
+/** `souk.quote`: runs a hook within its deadline, and checks its result. */
+
+import type { Context } from 'hono'
+import { z } from 'zod'
+import type { QuoteHook, QuoteRequest } from '../../../node/extension.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { offeredOptionsMax } from '../../../node/shop/quotes/offer.ts'
+import { shippingOptionSchema } from '../../../node/shop/quotes/shipping.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import type { Fill } from '../../core/slots.ts'
+import { readFields } from '../../shop/carts/fields.ts'
+import { quoteHooks, type HookAnswer, type HookInput } from '../../shop/quotes/hooks.ts'
+import { parse, textSchema, translate } from './content.ts'
+import { functionSchema, withDeadline } from './routes.ts'
+import type { Scope } from './scope.ts'
+import { createShop, findShopper, toLines } from './shop.ts'
+
+const hookTimeoutMs = 3_000
+
+const { shape } = shippingOptionSchema
+const optionSchema = z.strictObject({
+  // A form must send the name back unchanged.
+  name: z
+    .string()
+    .transform((name) => name.replace(/[\s\p{Cc}]+/gu, ' ').trim())
+    .pipe(shape.name),
+  code: shape.code.unwrap(),
+  price: shape.price,
+  deliveryDays: shape.deliveryDays.refine((days) => days === null || days.min <= days.max).default(null),
+})
+const resultSchema = z
+  .strictObject({
+    shipping: z
+      .array(optionSchema)
+      .max(offeredOptionsMax)
+      .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'two options have one name')
+      .optional(),
+    replacesRates: z.boolean().optional(),
+    taxExemption: z.strictObject({ note: exemptionSchema.shape.note.min(1) }).optional(),
+    refusal: textSchema.optional(),
+  })
+  .refine(
+    ({ shipping, replacesRates }) => shipping !== undefined || !replacesRates,
+    'replacesRates needs shipping',
+  )
+  .nullable()
+const optionsSchema = z.strictObject({ refusalOnFailure: textSchema.optional() }).default({})
+
+type Question = Omit<QuoteRequest, 'shopper' | 'signal'>
+
+function toQuestion(shop: AppContext, name: string, cart: CartView, { contact = {}, metadata }: HookInput) {
+  const { country, region, postalCode, city, address, company, vatId } = contact
+  return {
+    lines: toLines(shop, name, cart.items),
+    subtotal: cart.total,
+    currency: cart.currency,
+    address: { country, region, postalCode, city, address, company, vatId },
+    fields: readFields(shop, 'checkout', name, metadata),
+  } satisfies Question
+}
+
+/** @throws Error if the declaration is invalid. */
+export function toQuoteFill(scope: Scope, hook: QuoteHook, options: unknown): Fill {
+  parse('quote', functionSchema, hook)
+  const { refusalOnFailure } = parse('quote', optionsSchema, options)
+  const run = async (shop: AppContext, user: UserId, question: Question): Promise<HookAnswer> => {
+    const { locale } = shop.i18n
+    try {
+      const result = await withDeadline(scope, hookTimeoutMs, (signal) =>
+        hook(createShop(shop, scope.name), { ...question, shopper: () => findShopper(shop, user), signal }),
+      )
+      const { shipping, replacesRates, taxExemption, refusal } =
+        parse('its result', resultSchema, result) ?? {}
+      const exemption = taxExemption && ({ reason: 'other', ...taxExemption } as const)
+      return {
+        offer: (shipping ?? exemption) && { shipping, replacesRates, exemption },
+        refusal: refusal && translate(refusal, locale),
+      }
+    } catch (error) {
+      shop.node.extensions.reportFailure(scope.name, 'its quote hook', error)
+      // Without the empty list, a shop that has no rates of its own would ship free.
+      return { offer: { shipping: [] }, refusal: refusalOnFailure && translate(refusalOnFailure, locale) }
+    }
+  }
+  /** One request prices its cart several times, and must get the same answer and wait only once. */
+  const answers = new WeakMap<Context, Map<string, Promise<HookAnswer>>>()
+  return quoteHooks.fill({
+    ask({ shop, context }, cart, input) {
+      const question = toQuestion(shop, scope.name, cart, input)
+      return answers
+        .getOrInsert(context, new Map())
+        .getOrInsertComputed(JSON.stringify(question), () => run(shop, cart.user, question))
+    },
+  })
+}

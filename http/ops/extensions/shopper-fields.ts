@@ -1,0 +1,143 @@
+/** `souk.lineFields` and `souk.checkoutFields`: turns their declarations into declared fields. */
+
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { Field, Shop, ShopperFields, Souk } from '../../../node/extension.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { metadataKeyLengthMax, metadataValueLengthMax } from '../../../node/util/metadata.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import type { Fill } from '../../core/slots.ts'
+import { checkable, field as fieldHtml, fieldError, type FormState } from '../../core/ui/forms/fields.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { declaredFields, toControlName, type DeclaredField } from '../../shop/carts/fields.ts'
+import { productInputs } from '../../shop/catalog/slots.ts'
+import { parse, requireSync, translate } from './content.ts'
+import { decimalPattern, lengthsMax, shopperFieldsSchema, toSchema } from './fields.ts'
+import { functionSchema } from './routes.ts'
+import type { Scope } from './scope.ts'
+import { toLines, toProduct } from './shop.ts'
+import { PartGuard } from './slots.ts'
+
+type ShopperField = ShopperFields[string]
+
+/** The most fields of one extension. The metadata's 50 keys are for all extensions. */
+const fieldsMax = 20
+
+function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperField): Html {
+  const label = translate(field.label, i18n.locale)
+  const hint = translate(field.hint ?? '', i18n.locale)
+  if (field.type === 'boolean') {
+    const box = checkable('checkbox', name, ['true', label, hint], form.typed[name] === 'true')
+    return html`${box}${fieldError(`${name}-error`, form.errors?.[name])}`
+  }
+  const spec = { name, label, hint, isOptional: field.isOptional === true }
+  switch (field.type) {
+    case 'text': {
+      const { lengthMax = lengthsMax.text, isMultiline = false } = field
+      return fieldHtml(form, { ...spec, lengthMax, ...(isMultiline && { rows: 3 }) })
+    }
+    case 'number': {
+      const attributes = html`min="${field.min}" max="${field.max}" step="${field.isWhole ? 1 : 'any'}"`
+      return fieldHtml(form, { ...spec, type: 'number', attributes })
+    }
+    case 'choice': {
+      const choices = Object.entries(field.choices).map(
+        ([value, text]) => [value, translate(text, i18n.locale)] as const,
+      )
+      return fieldHtml(form, { ...spec, choices: [['', ''], ...choices] })
+    }
+    case 'day':
+      return fieldHtml(form, { ...spec, type: 'date' })
+    case 'email':
+      return fieldHtml(form, { ...spec, type: 'email' })
+  }
+}
+
+/** Returns the schema of a value as the metadata has it: a string. */
+function toValueSchema(field: ShopperField): z.ZodType {
+  if (field.type === 'boolean') return z.literal('true')
+  const schema = toSchema(field as Field, 'write')
+  if (field.type !== 'number') return schema
+  return z
+    .string()
+    .regex(decimalPattern)
+    .refine((value) => schema.safeParse(Number(value)).success)
+}
+
+function toDeclared(key: string, field: ShopperField): DeclaredField {
+  const schema = toValueSchema(field)
+  const length = field.type === 'text' ? (field.lengthMax ?? lengthsMax.text) : metadataValueLengthMax
+  const isValid = (value: string): boolean => schema.safeParse(value).success
+  return {
+    key,
+    isRequired: field.type === 'boolean' ? field.isRequired === true : field.isOptional !== true,
+    isFreeText: field.type === 'text' || field.type === 'email',
+    label: ({ locale }) => translate(field.label, locale),
+    format(i18n, value) {
+      // An order keeps the values of an earlier declaration.
+      if (!isValid(value)) return value
+      if (field.type === 'boolean') return i18n.t('cart.field.yes')
+      if (field.type === 'choice') return translate(field.choices[value]!, i18n.locale)
+      if (field.type !== 'day') return value
+      return new Date(value).toLocaleDateString(i18n.locales, { dateStyle: 'long', timeZone: 'UTC' })
+    },
+    check(i18n, value) {
+      if (value.length > length) return i18n.t('address.tooLong', { length })
+      return isValid(value) ? null : i18n.t('cart.field.invalid')
+    },
+    render: (i18n, form) => controlHtml(i18n, form, toControlName(key), field),
+  }
+}
+
+/** Returns the two functions of `souk`, which add to `fills`. */
+export function createFieldDeclarers(
+  scope: Scope,
+  fills: Fill[],
+): Pick<Souk, 'lineFields' | 'checkoutFields'> {
+  const keys = new Set<string>()
+  const declare = (what: string, given: unknown, condition: unknown) => {
+    parse(what, functionSchema, condition)
+    const fields = Object.entries(parse(what, shopperFieldsSchema, given)).map(([name, field]) => {
+      const key = `${scope.name}.${name}`
+      if (key.length > metadataKeyLengthMax)
+        throw new Error(`the key ${key} has over ${metadataKeyLengthMax} characters`)
+      if (keys.has(key)) throw new Error(`the field ${name} is declared twice`)
+      if (keys.add(key).size > fieldsMax) throw new Error(`an extension has at most ${fieldsMax} fields`)
+      return toDeclared(key, field)
+    })
+    const guard = new PartGuard(scope, `the condition of ${what}`)
+    // If the condition fails, the fields apply, so that no order lacks a required one.
+    const holds = (shared: SharedContext, ask: (shop: Shop, app: AppContext) => unknown): boolean =>
+      guard.run(shared, (shop, app) => Boolean(requireSync('appliesTo', ask(shop, app)))) ?? true
+    return { fields, holds }
+  }
+  return {
+    lineFields(given, condition = () => true) {
+      const { fields, holds } = declare('lineFields', given, condition)
+      const appliesTo = (shared: SharedContext, product: Product): boolean =>
+        holds(shared, (shop, app) => condition(shop, toProduct(app, product)))
+      const inputs = productInputs.fill({
+        render(shared, { product, typed }) {
+          if (!appliesTo(shared, product)) return ''
+          const form = { typed, optional: shared.i18n.t('address.optional') }
+          // What the shopper has typed stays when another variant is chosen.
+          return html`<div id="fields-${fields[0]?.key}" hx-morph-skip>
+            ${fields.map(({ render }) => render(shared.i18n, form))}
+          </div>`
+        },
+      })
+      fills.push(declaredFields.line.fill({ fields, appliesTo }), inputs)
+    },
+    checkoutFields(given, condition = () => true) {
+      const { fields, holds } = declare('checkoutFields', given, condition)
+      fills.push(
+        declaredFields.checkout.fill({
+          fields,
+          appliesTo: (app, { items }) =>
+            holds(app, (shop) => condition(shop, toLines(app, scope.name, items))),
+        }),
+      )
+    },
+  }
+}

@@ -1,0 +1,44 @@
+/** What extensions decide about a new order: its declared fields, and its offer. */
+
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { hashContents } from '../../../node/shop/carts/pricing.ts'
+import type { OrderRequest } from '../../../node/shop/orders/order.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { checkFields, checkLine, declaredFields, listCheckoutFields, requireFields } from '../carts/fields.ts'
+import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
+import type { OrderBody } from '../orders/schemas.ts'
+import { askHooks, quoteHooks } from '../quotes/hooks.ts'
+
+const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]
+
+/** Returns whether any extension takes part in an order. Only then is its cart read first. */
+export function isCheckoutExtended(shop: AppContext): boolean {
+  return slots.some((slot) => shop.fills.has(slot))
+}
+
+/**
+ * Checks an order's fields, and asks the quote hooks. Returns what to add to its request, which then holds
+ * only for the lines of `cart`. The retry of an order passes, whatever has changed since.
+ * @throws `invalid-request`, `not-shippable`, `no-primary`
+ */
+export async function consultExtensions(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  cart: CartView,
+): Promise<Pick<OrderRequest, 'offer' | 'checkedLines'>> {
+  const { shop } = attempt
+  const onlyRetry = { checkedLines: hashContents([]) }
+  if (cart.items.length === 0) return onlyRetry
+  try {
+    requireFields(checkFields(shop, 'checkout', body.metadata, listCheckoutFields(shop, cart)))
+    for (const [index, { variant, metadata }] of cart.items.entries())
+      requireFields(checkLine(shop, variant, metadata), `items.${index}.`)
+    const { offer, refusal: message } = await askHooks(attempt, cart, body)
+    if (message === undefined) return { offer, checkedLines: hashContents(cart.items) }
+    throw new SoukError('not-shippable', message, { reason: 'declined', message, shippingOptions: [] })
+  } catch (error) {
+    if ((await findOrderByKey(attempt)) === null) throw error
+    return onlyRetry
+  }
+}

@@ -1,0 +1,46 @@
+/** Asks the quote hooks. No result passes through a client: the request that orders asks them itself. */
+
+import type { Contact } from '../../../crdt/order-details.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
+import { offeredOptionsMax, type Offer } from '../../../node/shop/quotes/offer.ts'
+import type { Metadata } from '../../../node/util/metadata.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { defineSlot } from '../../core/slots.ts'
+
+/** What a shopper has entered, as far as hooks get it. */
+export type HookInput = { readonly contact?: Contact | undefined; readonly metadata?: Metadata | undefined }
+/** What hooks have answered. `refusal` is a text for the shopper. */
+export type HookAnswer = { readonly offer?: Offer | undefined; readonly refusal?: string | undefined }
+
+/** The quote hooks. `ask` must not reject, and must settle within a few seconds. */
+export const quoteHooks = defineSlot<{
+  readonly ask: (request: AppRequest, cart: CartView, input: HookInput) => Promise<HookAnswer>
+}>()
+
+/** Returns whether the total of an order may depend on its address. */
+export function isPricedByAddress(shop: AppContext): boolean {
+  return hasRates(shop.node.quotes.settings().value) || quoteHooks.list(shop).length > 0
+}
+
+function combine(one: Offer, other: Offer): Offer {
+  const options = [...(one.shipping ?? []), ...(other.shipping ?? [])]
+  const unique = options.filter((option) => options.find(({ name }) => name === option.name) === option)
+  return {
+    shipping: (one.shipping ?? other.shipping) && unique.slice(0, offeredOptionsMax),
+    replacesRates: one.replacesRates === true || other.replacesRates === true,
+    exemption: one.exemption ?? other.exemption,
+  }
+}
+
+/** Asks all hooks at once. Where they disagree, the earlier extension wins. */
+export async function askHooks(request: AppRequest, cart: CartView, input: HookInput): Promise<HookAnswer> {
+  const hooks = quoteHooks.list(request.shop)
+  if (hooks.length === 0 || cart.items.length === 0) return {}
+  const answers = await Promise.all(hooks.map(({ ask }) => ask(request, cart, input)))
+  const offers = answers.flatMap(({ offer }) => offer ?? [])
+  return {
+    offer: offers.length === 0 ? undefined : offers.reduce(combine),
+    refusal: answers.find(({ refusal }) => refusal !== undefined)?.refusal,
+  }
+}

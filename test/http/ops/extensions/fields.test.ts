@@ -1,0 +1,152 @@
+/** The fields that an extension adds to a line or to the checkout. */
+
+import { expect, test, vi } from 'vitest'
+import gift from '../../../../examples/extensions/gift.ts'
+import type { Souk } from '../../../../node/extension.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { install, installExport } from '../../../fixtures/extensions.ts'
+import { fetchFrom, shirt, stockedShop } from '../../../fixtures/shop.ts'
+import { ada, Shopper } from '../../../fixtures/shopper.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { mailingShop, readMails } from '../../shop/mail/mailbox.ts'
+import { callAdmin, editOrder, newBuyer } from './buyer.ts'
+
+const ink = { 'test.ink': 'red' }
+const agreed = { 'test.agrees': 'true' }
+
+function setup(souk: Souk): void {
+  souk.lineFields(
+    {
+      ink: { type: 'choice', label: 'Ink', choices: { red: 'Crimson' } },
+      size: { type: 'number', label: 'Size', max: 9, isWhole: true, isOptional: true },
+      day: { type: 'day', label: 'Day', isOptional: true },
+      text: { type: 'text', label: 'Text', lengthMax: 3, isOptional: true },
+      to: { type: 'email', label: 'To', isOptional: true },
+    },
+    (_shop, { tags }) => tags.includes('linen'),
+  )
+  souk.checkoutFields({ agrees: { type: 'boolean', label: 'Agreed', isRequired: true } })
+  souk.fill({ order: (_shop, { lines, fields }) => `read ${lines[0]?.fields['ink']} ${fields['agrees']}` })
+}
+
+test('the gift example reaches the pages, the slip, the e-mails and the API, across an edit', async () => {
+  const app = await mailingShop({ extensions: [[await installExport(gift)]] })
+  await callAdmin(app, 'PUT', 'products/shirt', { ...shirt, tags: ['gift'] })
+  const shopper = new Shopper(app)
+  expect((await shopper.open('/products/lamp')).text).not.toContain('Name tag')
+  expect((await shopper.open('/products/shirt')).text).toContain('Name tag')
+  expect((await shopper.send('/cart/items', { 'metadata[gift.name]': 'Bo' })).text).toContain('Name tag: Bo')
+  await shopper.open('/checkout')
+  const tooLong = await shopper.send('/checkout', { ...ada, 'metadata[gift.message]': 'a'.repeat(301) })
+  expect(tooLong).toMatchObject({ status: 422, text: expect.stringContaining('Use 300 characters') })
+  await shopper.send('/checkout', { 'metadata[gift.message]': 'Enjoy <it>' })
+  const [confirmation] = await readMails(app)
+  const [copy] = await readMails(app, 'merchant')
+  // Anybody can order in a stranger's name, so the message waits for the e-mail about the payment.
+  expect(confirmation!.text).not.toContain('Enjoy')
+  const id = /\/orders\/(\w+)/.exec(shopper.path)![1]!
+  expect((await editOrder(app, id, [{ sku: 'SHIRT-M', quantity: 1 }])).json).toMatchObject({
+    metadata: { 'gift.message': 'Enjoy <it>' },
+    lines: [{ sku: 'SHIRT-M', metadata: { 'gift.name': 'Bo' } }],
+  })
+  await callAdmin(app, 'PATCH', `orders/${id}`, { status: 'paid', reference: 'a' })
+  const clerk = await AdminClient.at(app)
+  const texts = [
+    (await shopper.open(`/orders/${id}`)).text,
+    (await clerk.get(`/admin/orders/${id}`)).text,
+    (await clerk.get(`/admin/orders/${id}/slip`)).text,
+    confirmation!.html + (await readMails(app)).at(-1)!.html,
+    copy!.html,
+  ]
+  for (const text of texts)
+    for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
+})
+
+test('every way in refuses an invalid value', async () => {
+  const { app } = await stockedShop({ extensions: [[await install(setup)]] })
+  const buyer = await newBuyer(app, { metadata: ink })
+  const wrong = {
+    ink: ['blue', 'toString', ''],
+    size: ['10', '1.5', '0x1', ' '],
+    day: ['2027-02-30'],
+    text: ['abcd'],
+    to: ['a'],
+  }
+  for (const [name, values] of Object.entries(wrong))
+    for (const value of values) {
+      const { json } = await buyer.add({ metadata: { ...ink, [`test.${name}`]: value } })
+      expect(json['errors'], value).toMatchObject([{ path: `metadata.test.${name}` }])
+    }
+  const { token } = buyer
+  const shopper = new Shopper(app)
+  const variant = app.node.catalog.variantsBySku('SHIRT-M' as never, 1)[0]!.id
+  const set = (item: string) =>
+    fetchFrom(app, `/api/cart/items/${item}`, { method: 'PUT', token, json: { quantity: 1 } })
+  const beforeOrder = {
+    otherProduct: await buyer.add({ sku: 'LAMP', metadata: ink }),
+    setBySku: await set('SHIRT-M'),
+    setById: await set(variant),
+    addForm: await shopper.post('/cart/items', { variant, quantity: '1' }),
+    changeForm: await shopper.post('/cart/change', { variant, quantity: '1', key: 'a' }),
+    unchecked: await buyer.order(),
+    denied: await buyer.order({ metadata: { 'test.agrees': 'false' } }),
+  }
+  const id = String((await buyer.order({ metadata: agreed })).json['id'])
+  const lines = [{ sku: 'SHIRT-S', quantity: 1, metadata: { 'test.ink': 'blue' } }]
+  const byStaff = {
+    create: await callAdmin(app, 'POST', 'orders', { lines }, { 'idempotency-key': 'a' }),
+    edit: await editOrder(app, id, lines),
+    patch: await callAdmin(app, 'PATCH', `orders/${id}`, { metadata: { 'test.agrees': 'no' } }),
+  }
+  for (const [way, { status, text }] of Object.entries({ ...beforeOrder, ...byStaff }))
+    expect({ way, status, isNamed: /(Ink|Agreed): This/.test(text) }).toEqual({
+      way,
+      status: 400,
+      isNamed: true,
+    })
+  const { text } = await fetchFrom(app, `/orders/${id}`, { token })
+  for (const part of ['Ink: Crimson', 'Agreed: Yes', 'read red true']) expect(text).toContain(part)
+  expect((await readMails(app))[0]!.text).toMatch(/Agreed\W+Yes/)
+})
+
+test('a line from before its field applied can’t be ordered, and the shopper learns why', async () => {
+  const { app } = await stockedShop({ extensions: [[await install(setup)]] })
+  const buyer = await newBuyer(app, { sku: 'LAMP' })
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
+  await callAdmin(app, 'PATCH', 'products/lamp', { tags: ['linen'] })
+  expect((await buyer.order({ metadata: agreed })).json['errors']).toMatchObject([
+    { path: 'items.0.metadata.test.ink' },
+  ])
+  await shopper.open('/checkout')
+  await shopper.send('/checkout', { ...ada, 'metadata[test.agrees]': 'true' })
+  expect(shopper.text).toContain('Remove Brass Lamp from your cart and add it again. Ink: This field')
+  await shopper.open('/cart')
+  expect((await shopper.send('/cart/change', { remove: 'true' })).text).toContain('Your cart is empty')
+})
+
+test('a form that repeats an order of unknown outcome sends its fields again', async () => {
+  const { app } = await stockedShop({ extensions: [[await installExport(gift)]] })
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
+  await shopper.open('/checkout')
+  const place = app.node.orders.place.bind(app.node.orders)
+  vi.spyOn(app.node.orders, 'place').mockImplementationOnce(async (...call) => {
+    await place(...call)
+    throw new SoukError('outcome-unknown', 'the response was lost')
+  })
+  await shopper.send('/checkout', { ...ada, 'metadata[gift.message]': 'Enjoy' })
+  expect(shopper.path).toBe('/checkout')
+  expect((await shopper.send('/checkout')).text).toContain('Gift message: Enjoy')
+})
+
+test('a line keeps its fields when its home server fails', async () => {
+  const loaded = [await install(setup)]
+  const { app, apps, cluster } = await stockedShop({ nodes: 3, extensions: [loaded, loaded, loaded] })
+  const buyer = await newBuyer(app, { metadata: ink })
+  cluster.host(buyer.home).kill()
+  const other = apps.find(({ host }) => host.name !== buyer.home)!
+  await expect
+    .poll(async () => (await buyer.order({ metadata: agreed }, 'a', other)).json)
+    .toMatchObject({ status: 'placed', metadata: agreed, lines: [{ metadata: ink }] })
+})

@@ -1,0 +1,136 @@
+/** Records that shoppers write, and the examples that have them. */
+
+import { expect, test } from 'vitest'
+import backInStock from '../../../../examples/extensions/back-in-stock.ts'
+import reviews from '../../../../examples/extensions/reviews.ts'
+import { subscriptions } from '../../../../node/ops/extensions/channel.ts'
+import { mailRunSetting } from '../../../../node/shop/mail/mail.ts'
+import { setStock } from '../../../fixtures/checkout.ts'
+import { install, installExport } from '../../../fixtures/extensions.ts'
+import { fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { Shopper } from '../../../fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { contact, mailingShop, readMails } from '../../shop/mail/mailbox.ts'
+import { password } from '../../staff.ts'
+import { callAdmin, newBuyer } from './buyer.ts'
+
+const { email } = contact
+
+test('a buyer reviews, staff publish, and a node without the extension exports and erases', async () => {
+  const { app, apps } = await stockedShop({ nodes: 2, extensions: [[await installExport(reviews)]] })
+  const order = String((await (await newBuyer(app)).order()).json['id'])
+  const shopper = new Shopper(app)
+  await shopper.open('/reviews/shirt')
+  expect(shopper.path).toContain('/login')
+  const { user } = await app.node.users.register({ email, password })
+  await shopper.send('/login', { email, password })
+  const post = async (product: string, stars = '4') =>
+    (await shopper.post(`/reviews/${product}`, { stars, author: 'Countess', text: 'Fits <well>' })).status
+  await callAdmin(app, 'PATCH', `orders/${order}`, { status: 'paid', reference: 'a' })
+  const unverified = await post('shirt')
+  await app.node.customers.verifyEmail(user.id, 0)
+  await (await newBuyer(app, { sku: 'LAMP' })).order()
+  expect({
+    unverified,
+    unpaid: await post('lamp'),
+    invalid: await post('shirt', '6'),
+    first: await post('shirt', '5'),
+    edit: await post('shirt'),
+  }).toEqual({ unverified: 403, unpaid: 403, invalid: 400, first: 200, edit: 200 })
+  const read = async (path: string) => (await fetchFrom(app, path)).text
+  expect(await read('/products/shirt')).not.toContain('Countess')
+
+  const clerk = await AdminClient.at(app)
+  const path = /\/admin\/ext\/reviews\/reviews\/\w+\/edit/.exec(
+    (await clerk.get('/admin/ext/reviews/reviews')).text,
+  )![0]
+  await clerk.post(path, {
+    ...readFormFields((await clerk.get(path)).text, 'settings-form'),
+    isPublished: 'on',
+  })
+  const page = await read('/products/shirt')
+  for (const part of ['Fits &lt;well&gt;', '"ratingValue":4,"reviewCount":1']) expect(page).toContain(part)
+  expect(page).not.toContain(email)
+  expect(await read('/products')).toContain('★★★★☆')
+  expect((await callAdmin(app, 'GET', 'audit-log?type=reviews:reviews')).json['items']).toMatchObject([
+    { action: 'reviews:reviews.updated', actor: { name: 'Zoë' }, subject: '', changes: [] },
+  ])
+
+  const other = apps[1]!
+  const exported = {
+    items: [{ list: 'reviews:reviews', value: { author: 'Countess', products: ['shirt'] } }],
+    next: null,
+  }
+  expect(
+    (await callAdmin(other, 'POST', 'personal-records/search', { email: 'ADA@example.org' })).json,
+  ).toMatchObject(exported)
+  expect((await callAdmin(other, 'GET', `customers/${order}`)).json['records']).toMatchObject(exported)
+  expect((await callAdmin(other, 'POST', 'erasures', { email })).json).toMatchObject({ records: 1 })
+  await expect.poll(() => read('/products/shirt')).not.toContain('Countess')
+})
+
+test('writes for different products neither conflict nor drop each other’s pages', async () => {
+  const rendered: string[] = []
+  const extension = await install((souk) => {
+    const fields = {
+      id: { type: 'handle', label: 'Id' },
+      products: { type: 'products', label: 'For' },
+    } as const
+    const votes = souk.defineRecords({ name: 'votes', idField: 'id', countMax: 99, fields })
+    souk.route('POST', '/votes/:product/:id', async (shop, { params: { product = '', id = '' } }) => ({
+      json: await shop.write((batch) => {
+        const isFirst = shop.list(votes, { product }).length === 0
+        if (isFirst) batch.put(votes, { id, products: [product] })
+        return isFirst
+      }),
+    }))
+    souk.fill({
+      product(shop, { handle }) {
+        rendered.push(handle)
+        return shop.list(votes, { product: handle }).length
+      },
+    })
+  })
+  const { app } = await stockedShop({ extensions: [[extension]] })
+  const vote = async (path: string) => (await fetchFrom(app, `/votes/${path}`, { method: 'POST' })).text
+  const visit = async () => {
+    for (const handle of ['lamp', 'shirt']) await fetchFrom(app, `/products/${handle}`)
+    return rendered.splice(0)
+  }
+  expect((await Promise.all(['lamp/a', 'lamp/b'].map(vote))).toSorted()).toEqual(['false', 'true'])
+  await expect.poll(visit).toEqual([])
+  const paths = ['shirt/c', ...Array.from({ length: 30 }, (_, index) => `p${index}/v${index}`)]
+  expect(new Set(await Promise.all(paths.map(vote)))).toEqual(new Set(['true']))
+  expect(await visit()).toEqual(['shirt'])
+})
+
+test('the back-in-stock example mails those who wait for the variant once, and forgets them', async () => {
+  const extension = await installExport(backInStock)
+  const app = await mailingShop({ extensions: [[extension]] })
+  const { node } = app
+  await node.settings.update(mailRunSetting, () => ({ id: 'run', after: 0 }))
+  await expect.poll(() => node.records.list(subscriptions)).toHaveLength(1)
+  const shopper = new Shopper(app)
+  expect((await shopper.open('/products/shirt')).text).not.toContain('/back-in-stock/')
+  const ask = async (sku: string, address: string) => {
+    await setStock(node, sku, 0)
+    const path = /\/back-in-stock\/[^"]+/.exec((await shopper.open(`/products/shirt?sku=${sku}`)).text)![0]
+    await shopper.open(path)
+    return (await shopper.send(path, { email: address })).status
+  }
+  expect(await ask('SHIRT-S', 'ada')).toBe(400)
+  for (const address of [email, 'ADA@example.org']) expect(await ask('SHIRT-S', address)).toBe(200)
+  await ask('SHIRT-M', 'bob@example.org')
+  await setStock(node, 'SHIRT-S', 3)
+  await expect
+    .poll(() => node.records.list(extension.kinds[0]!))
+    .toMatchObject([{ email: 'bob@example.org' }])
+  expect(await readMails(app)).toMatchObject([
+    {
+      to: email,
+      subject: 'Back in stock: Linen Shirt, S',
+      text: expect.stringContaining('https://shop.example/products/shirt?variant='),
+    },
+  ])
+  expect((await callAdmin(app, 'GET', 'audit-log?type=back-in-stock:requests')).json['items']).toEqual([])
+})

@@ -221,7 +221,8 @@ test('a login merges the guest’s lines, and the confirmation shows their metad
   const { order } = await app.node.orders.get(
     String((await fetchFrom(app, '/api/orders', request)).json['id']) as OrderId,
   )
-  const mail = JSON.stringify(orderSummary({ t: String, money: String, percent: String } as never, order))
+  const i18n = { t: String, money: String, percent: String }
+  const mail = JSON.stringify(orderSummary({ i18n, fills: new Map() } as never, order))
   expect(mail).toContain('Text: Ada')
   expect(mail).not.toContain('J-1')
 })

@@ -4,6 +4,7 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { prepareCluster, until } from '../fixtures/real-cluster.ts'
+import { TestSmtpServer } from '../fixtures/smtp-server.ts'
 import { souk } from '../fixtures/souk.ts'
 import { temporaryDirectory } from '../fixtures/stores.ts'
 import { runProgram } from '../harness/run-program.ts'
@@ -55,6 +56,53 @@ test('three nodes serve the blog, survive a careless extension, and report a fil
   await cluster.command('start', 'n3')
   await until('the hashes differ', isReported('n3 differs from n1 and n2 in --extension.'))
   expect(await read('n3', '/blog/tea')).toContain('<h1>Tea</h1>')
+})
+
+const files = `import { openAsBlob } from 'node:fs'
+export default { apiVersion: 1, name: 'files', role: 'catalog', setup(souk) {
+  souk.route('POST', '/files', async (shop) => {
+    const body = { title: 'Book', variants: [{ price: { amount: 900, currency: 'USD' } }] }
+    await shop.api('PUT', '/api/admin/products/book', { body })
+    const href = '/files?token=' + shop.sign('file', 'book.bin', 600_000)
+    const mail = { key: 'a', to: 'ada@example.org', subject: 'Your book', text: 'Enjoy.' }
+    return { json: (await shop.mail({ ...mail, links: [{ label: 'Get it', href }] })) && href }
+  })
+  souk.route('GET', '/files', async (shop, { query }) => {
+    const filename = shop.verify('file', query.token)
+    return filename && { download: await openAsBlob(new URL(filename, import.meta.url)), filename }
+  })
+} }`
+
+test('the examples load together, and a queued e-mail and its download outlast their node', async () => {
+  const smtp = await new TestSmtpServer().listen()
+  onTestFinished(() => smtp.close())
+  const { cluster, close } = await prepareCluster({ env: { SOUK_SMTP_URL: smtp.url } })
+  onTestFinished(({ task }) => close(task.result?.state === 'fail'))
+  const own = write('files.js', files)
+  const book = Buffer.alloc(30_000_000, 'ff00c3', 'hex')
+  writeFileSync(join(own, '../book.bin'), book)
+  const examples = ['gift', 'live-rates', 'reviews', 'back-in-stock'].map((name) =>
+    join(root, `examples/extensions/${name}.ts`),
+  )
+  await cluster.command(
+    'up',
+    '3',
+    '--no-sample',
+    ...[own, ...examples].flatMap((file) => ['--extension', file]),
+  )
+  const request = async () => await (await fetch(cluster.url('n1', '/files'), { method: 'POST' })).json()
+  await expect.poll(request, { interval: 1_000 }).toContain('/files?token=')
+  const href = (await request()) as string
+  await cluster.command('kill', 'n1')
+  const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json', 'if-match': '*' }
+  const body = JSON.stringify({ senderAddress: 'shop@example.org', merchantAddress: null })
+  const url = cluster.url('n2', '/api/admin/mail/settings')
+  await until('the shop has a sender', async () => (await fetch(url, { method: 'PUT', headers, body })).ok)
+  await expect
+    .poll(() => smtp.mails.filter(({ source }) => source.includes('Subject: Your book')))
+    .toHaveLength(1)
+  expect(book.equals(await (await fetch(cluster.url('n3', href))).bytes())).toBe(true)
+  expect(await (await fetch(cluster.url('n3', '/products/book'))).text()).toContain('Write a review')
 })
 
 test('an extension that leaves an error while it loads stops the start', async () => {

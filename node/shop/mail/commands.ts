@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { succeeded, failed } from '../../core/log/outcome.ts'
+import type { CoreRows } from '../../core/state/rows.ts'
 import { text } from '../../util/id-schemas.ts'
 import { createCheckpointSchema } from '../events/delivery/delivery.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
@@ -28,18 +29,20 @@ export const saveMailProgress = command('mail.checkpoint', {
 
 const expiredPerCommandMax = 500
 
-type Rows = RecordRows & { readonly appendMailEvent: AppendEvent<typeof queuedEventTypes> }
+type Rows = RecordRows &
+  Pick<CoreRows, 'calendarMs'> & { readonly appendMailEvent: AppendEvent<typeof queuedEventTypes> }
 
 /** Queues an e-mail, unless one with this `id` is kept. `owner` comes from `toComparableEmail`. */
 export const queueMail = command('mail.queue', {
   level: 1,
   body: z.object({ id: text().min(1).max(64), owner: text().min(1).max(1_000), mail: queuedMailSchema }),
-  apply({ records, appendMailEvent }: Rows, { id, owner, mail }, position) {
+  apply(rows: Rows, { id, owner, mail }, position) {
+    const { records, appendMailEvent } = rows
     if (records.getHead(queuedKind, id) !== null) return succeeded(null)
     if (records.count(queuedKind) >= queuedCountsMax[mail.cause])
       return failed('conflict', 'extensions have queued too many emails in the last seven days')
     // With escaped slashes, a stranger's text can't name an image, which a restore would then miss.
-    const json = JSON.stringify({ ...mail, queuedAtMs: position.atMs }).replaceAll('/', String.raw`\/`)
+    const json = JSON.stringify({ ...mail, queuedAtMs: rows.calendarMs() }).replaceAll('/', String.raw`\/`)
     const place = records.set({ kind: queuedKind, id, json }, position.index)
     appendMailEvent('mail.queued', records.personal.assign(place, owner, position))
     return succeeded(null)
@@ -51,8 +54,9 @@ export const expireMails = command('mail.expire', {
   level: 1,
   body: z.object({}),
   result: z.boolean(),
-  apply({ records }: RecordRows, _body, { index, atMs }) {
-    const ids = listExpiredMails(records, atMs, expiredPerCommandMax)
+  apply(rows: Rows, _body, { index }) {
+    const { records } = rows
+    const ids = listExpiredMails(records, rows.calendarMs(), expiredPerCommandMax)
     for (const id of ids) records.delete(queuedKind, id, index)
     return succeeded(ids.length > 0)
   },

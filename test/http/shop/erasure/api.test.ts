@@ -17,6 +17,7 @@ test('the API previews, erases, reports a pending erasure, and does not log the 
     pending: [{ id, number: expect.any(String) }],
     withdrawals: 0,
     isSubscriber: false,
+    records: 0,
     invoices: 0,
     invoicesRetainedUntil: null,
   }

@@ -95,6 +95,8 @@ export class History {
         this.#run({ kind: 'order.transition', order: intent.id, to, by: staff.name, ...details }, staff)
       }
     }
+    while (this.#shop.orders.index.isDue()) this.#run({ kind: 'orders.index' })
+    while (this.#shop.audit.isRangeDue()) this.#run({ kind: 'audit.index' })
     this.#shop.setClusterTimeMs(this.#nowMs)
   }
 

@@ -52,8 +52,8 @@ import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
 import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
-import { needsConsentToCancel } from './shipments/fulfillment.ts'
 import { startIndexing } from './search/indexing.ts'
+import { needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
  * Size of the cache of the last revision that listeners were told about per order. It prevents duplicate

@@ -107,7 +107,7 @@ export function orderNow(
     ...refundDue(i18n, order),
     ...earlierBalances(i18n, earlier),
     ...nextSteps(shop, order),
-    ...orderSummary(i18n, order),
+    ...orderSummary(shop, order),
   ]
 }
 

@@ -55,6 +55,8 @@ export type Event = { event_type?: string; create_time: string; resource?: objec
 
 /** The event of money that PayPal or a bank has taken back. */
 export const reversedEvent = 'PAYMENT.CAPTURE.REVERSED'
+/** The id of a capture, a refund or a reversal. That of a dispute differs. */
+export const transactionIdPattern = /^[0-9A-Z]{17}$/
 /** A webhook may have no more notices. */
 const disputedPaymentsMax = 10
 /** A refund from the dashboard inherits the `custom_id` of its order, so a token needs a mark. */

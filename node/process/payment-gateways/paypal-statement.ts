@@ -11,6 +11,7 @@ import {
   listPayments,
   readAmount,
   toWords,
+  transactionIdPattern,
   type Dispute,
   type Money,
   type Order,
@@ -126,6 +127,21 @@ function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): Gatew
   return isFree ? 'won' : 'unclear'
 }
 
+/** Returns whether a dispute's money may be in the books already, under an id that is not among its `own`. */
+function mayBeBooked(
+  payment: GatewayPayment,
+  shown: Shown,
+  remote: Dispute,
+  own: readonly string[],
+): boolean {
+  if (payment.disputes.some((id) => transactionIdPattern.test(id) && !own.includes(id))) return true
+  if (listNamed(remote).length > 0) return false
+  return (shown.unit.payments?.refunds ?? []).some((one) => {
+    const isReported = findToken(one) === null && isKnownRefund(one, payment)
+    return isReported && one.status === 'COMPLETED' && !precedes(one, remote)
+  })
+}
+
 /** Returns the state of a dispute, and those of the order's refunds that it names. */
 function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, remote: Dispute) {
   const named = listNamed(remote)
@@ -138,12 +154,13 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const hasRefund = refunds.some((one) => isAgreed(remote) || !precedes(one, remote))
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
-  const status = taken >= 0 ? outcome : 'unclear'
+  const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
+  const isClear = taken === 0 || (taken > 0 && !mayBeBooked(payment, shown, remote, own))
+  const status = isClear ? outcome : 'unclear'
   // The money moves minutes before the outcome says whether the merchant has agreed to it.
   const isDecided = isOpen ? hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
   const isBooked = isDecided && status !== 'unclear'
   const wasDebited = listMovements(remote).length > 0
-  const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
   const reversals = isBooked && wasDebited ? own.filter((id) => refunds.every((one) => one.id !== id)) : []
   const codes = [remote.reason, status === 'unclear' ? remote.dispute_outcome?.outcome_code : undefined]
   const isAllowed = Number(remote.refund_details?.allowed_refund_amount?.value) !== 0

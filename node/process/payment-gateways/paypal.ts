@@ -32,6 +32,7 @@ import {
   toNotices,
   toRefund,
   toWords,
+  transactionIdPattern,
   type Capture,
   type Dispute,
   type Event,
@@ -68,7 +69,6 @@ const disputesKeptMs = 179 * 24 * 3_600_000
 /** The most disputes that one call reads by their ids. */
 const disputesMax = 20
 const cachedDisputesMax = 10_000
-const transactionIdPattern = /^[0-9A-Z]{17}$/
 /** The reasons for a pending capture that PayPal does not end by itself. */
 const pendingTurns: Record<string, Turn> = {
   INTERNATIONAL_WITHDRAWAL: 'merchant',

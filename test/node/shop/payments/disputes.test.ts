@@ -145,6 +145,44 @@ test('a dispute that names a recorded reversal takes no more money, and can retu
   expect(await shop.listToShip()).toEqual([shop.id])
 })
 
+test.for([
+  ['reversal', 'nothing'],
+  ['reversal', 'another id'],
+  ['refund', 'nothing'],
+])('a loss that is booked as a %s is not booked again by a dispute that names %s', async ([kind, named]) => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url, 'BUYER')
+  const dispute = account.disputes.pop()!
+  const events = account.events.splice(0)
+  account.getOrder(url).others.length = 0
+  if (named === 'nothing') delete dispute.refund_details.transactions
+  if (kind === 'reversal') account.reverse(url)
+  else account.refundInDashboard(url, 2_000)
+  await shop.deliverAll('paypal')
+  account.listsEvents = false
+  account.disputes.push(dispute)
+  account.events.push(...events)
+  await shop.deliverAll('paypal')
+  expect(shop.steps).toEqual(['paid 2000', 'refunded 2000'])
+  expect(listStatuses(shop)).toContain('unclear')
+})
+
+test.for([
+  ['BUYER', { refunded: 600, credited: 0, balance: 600 }],
+  ['OFFER', { credited: 600, balance: 0 }],
+] as const)('a loss that an older version has booked counts once: %s', async ([outcome, ledger]) => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url, outcome, 600)
+  const { dispute_id: id, refund_details: details } = account.disputes[0]!
+  const payment = account.getOrder(url).capture!.id
+  const reversals = [details.transactions![0]!.id]
+  const disputes = [{ id, payment, amount: 600, status: 'lost' as const, reason: '', reversals }]
+  await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, { order: shop.id, disputes }))
+  expect(getLedger(shop.order).balance).toBe(600)
+  await shop.deliverAll('paypal')
+  expect(getLedger(shop.order)).toMatchObject(ledger)
+})
+
 test('a reopened dispute holds its order again, and an older read does not close it', async () => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url, 'SELLER')

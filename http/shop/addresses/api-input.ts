@@ -23,6 +23,8 @@ export type ReadOptions = {
   readonly prefix?: string
   /** Whether the address is only for a quote, which may leave out what the tax depends on. */
   readonly isForQuote?: boolean
+  /** Whether an address in free text needs all fields that its country requires, too. */
+  readonly refusesFreeText?: boolean
 }
 
 /**
@@ -104,7 +106,7 @@ function describeInvalid(name: string, country: string): Message {
 export function readAddress<Given extends Contact>(
   shop: AppContext,
   sent: Given & Confirmable,
-  { prefix = '', isForQuote = false }: ReadOptions = {},
+  { prefix = '', isForQuote = false, refusesFreeText = false }: ReadOptions = {},
 ): { address: Given; errors: FieldError[] } {
   const { isConfirmed = false, ...rest } = sent
   const given = rest as Given
@@ -114,8 +116,9 @@ export function readAddress<Given extends Contact>(
   const place = { country, region: normalizeRegion(country, given.region ?? '') ?? undefined }
   const isNeeded = (name: string): boolean => !isForQuote && decidesPrice(shop, place, name)
   const { address, problems } = checkAddress(cleaned, { isNeeded, isConfirmed: () => isConfirmed })
+  const mayOmit = isPartial(given) && !(refusesFreeText && given.address !== undefined)
   const errors = Object.entries(problems)
-    .filter(([name, problem]) => problem === 'invalid' || !isPartial(given) || isNeeded(name))
+    .filter(([name, problem]) => problem === 'invalid' || !mayOmit || isNeeded(name))
     .map(([name, problem]) => ({
       path: `${prefix}${name}`,
       message:

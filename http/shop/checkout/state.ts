@@ -20,7 +20,7 @@ import {
 import { decidesPrice } from '../addresses/api-input.ts'
 import { validateBilling } from '../addresses/billing.ts'
 import { checkFields, listCheckoutFields, toControlName } from '../carts/fields.ts'
-import { readContact } from '../orders/order-contact.ts'
+import { readShopperContact } from '../orders/order-contact.ts'
 import { listUnpaidOrders } from '../orders/storefront/unpaid.ts'
 import { discountRefusalText } from '../quotes/codes.ts'
 import type { CartQuote } from '../quotes/serializers.ts'
@@ -189,7 +189,7 @@ export function openInvalidAddress(checkout: Checkout): Checkout {
   const { shop, saved, typed } = checkout
   const chosen = saved.find(({ id }) => id === typed['to'])
   // What the address data doubts was confirmed when the address was saved.
-  if (chosen === undefined || readContact(shop, { ...chosen, isConfirmed: true }).errors.length === 0)
+  if (chosen === undefined || readShopperContact(shop, { ...chosen, isConfirmed: true }).errors.length === 0)
     return checkout
   const { id: _id, ...address } = chosen
   const empty = {

@@ -11,7 +11,7 @@ import {
   type Confirmable,
   type ReadOptions,
 } from '../addresses/api-input.ts'
-import { isPricedByAddress } from '../quotes/hooks.ts'
+import { isPricedByAddress, quoteHooks } from '../quotes/hooks.ts'
 
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
@@ -44,13 +44,18 @@ export function readContact(
   return { ...read, errors: [error] }
 }
 
+/** Like `readContact`, for a shopper's order. Free text would hide the destination from a quote hook. */
+export function readShopperContact(shop: AppContext, contact: Contact & Confirmable) {
+  return readContact(shop, contact, { refusesFreeText: quoteHooks.list(shop).length > 0 })
+}
+
 /**
  * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require
  * more fields.
  * @throws `invalid-request` if the contact of a new order is not valid, `no-primary`
  */
 export async function requireContact(attempt: Attempt, contact: Contact): Promise<Contact> {
-  const { address, errors } = readContact(attempt.shop, contact)
+  const { address, errors } = readShopperContact(attempt.shop, contact)
   if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
   return address
 }

@@ -63,6 +63,18 @@ test('an order has its quoted total or is refused, and no client can bring its o
   expect((await buyer.order({ ...byAir, hash }, 'key')).json['id']).toBe(placed['id'])
 })
 
+test('an address in free text does not hide its destination from the hook', async () => {
+  const { app, buyer } = await start((_shop, { address }) =>
+    address.region === 'HI' ? { refusal: 'Not to Hawaii.' } : null,
+  )
+  await configure(app.node, { taxRates: [] })
+  const { json, text } = await buyer.order({
+    contact: { country: 'US', address: '1 King Street, Honolulu HI 96813' },
+  })
+  expect(json['type']).toBe('/problems/invalid-request')
+  expect(text).toContain('contact.postalCode')
+})
+
 test('a cart that grows while the hook runs does not get the rate of the smaller one', async () => {
   const { buyer, hook } = await start(() => null)
   hook.mockImplementationOnce(async () => {

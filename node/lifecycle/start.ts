@@ -52,7 +52,10 @@ export async function startServing(parts: ProcessParts, shutdown: Shutdown): Pro
   if (shop !== null && !storageGuard.isFenced) servers[0]?.share(shop)
   logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
   if (publicUrl === null)
-    logger.warn({ shopUrl }, 'links in e-mails point to this node; set --public-url to the shop’s URL')
+    logger.warn(
+      { shopUrl },
+      'links in e-mails and feeds point to this node; set --public-url to the shop’s URL',
+    )
 }
 
 async function startNode(parts: ProcessParts): Promise<void> {

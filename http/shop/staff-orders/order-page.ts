@@ -30,8 +30,8 @@ function link(href: string, label: string): Html {
 }
 
 /**
- * Returns the link that pays online, or else the page with the details of the transfer. Neither shows the
- * recipient.
+ * Returns the link that pays online, or else the page with the details of the transfer. Only a provider's
+ * own page may show the recipient.
  */
 function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
   const ways = isLinkable(order) ? listWaysToPay(shop, order) : []

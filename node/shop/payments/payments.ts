@@ -173,6 +173,8 @@ export class GatewayService {
       if (current !== undefined && current.id === checked?.id) return null
       checked = current
       const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
+      // A voucher can show its payer's address, and can't be replaced by a session without one.
+      if (owner !== undefined && current?.addressIndex !== undefined && page.recipient === null) return null
       if (current !== undefined && owner === undefined && !isReusable(current, page, gateway)) {
         await this.#leave(state, current)
         continue

@@ -37,6 +37,18 @@ test('an error that Stripe stores under the key or an address that it rejects st
   expect(shop.account.sessions).toMatchObject([{ status: 'open', customer_email: null }])
 })
 
+test('a visitor who may not see the address gets no voucher that may show it', async () => {
+  const shop = await new StripeShop().start()
+  const place = { postalCode: '1100-048', city: 'Lisboa', region: '', country: 'PT' }
+  const address = { name: 'Ada', line1: 'Rua Augusta 1', line2: '', ...place }
+  const open = (recipient: typeof address | null) =>
+    shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, recipient }, 'stripe'))
+  shop.account.pay((await open(address))!, 'voucher')
+  expect(await open(null)).toBeNull()
+  expect(await open(address)).toContain('/voucher/')
+  expect(await open(null)).toBeNull()
+})
+
 test('the next primary finds a payment without a webhook, and late webhooks change nothing', async () => {
   const shop = await new StripeShop().start()
   const url = await shop.checkOut()

@@ -162,6 +162,14 @@ export function toBookedOrder(
         keepsLines,
         isReturn,
         isChargeback,
+        // The API does not say it, but a refund that fails after it has succeeded has both entries.
+        wasPending:
+          (status === 'refund-failed' &&
+            by === 'system' &&
+            !exchange &&
+            !isChargeback &&
+            !history.some((other) => other.status === 'refunded' && other.reference === reference)) ||
+          undefined,
         lines,
         shipment,
         amount: amount?.amount,

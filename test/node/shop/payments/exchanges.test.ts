@@ -61,7 +61,8 @@ test('a dispute holds the exchanges that it paid for, and its loss is owed until
   shop.account.dispute(payment, 'lost')
   await notify(shop)
   await shop.waitFor(() => shop.steps.includes('refunded 2000'))
-  expect(listBalances()).toEqual([1_000, 1_000, 0])
+  // The debt is on the two orders that have a lamp.
+  expect(listBalances()).toEqual([1_000, 0, 1_000])
   expect(get(last).holds).toEqual(['disputed'])
   shop.account.dispute(payment, 'won')
   await notify(shop)
@@ -75,7 +76,7 @@ test('a refund in the dashboard takes back from the exchanges what the first ord
   shop.account.refundInDashboard(payment, 1_200)
   await notify(shop)
   await shop.waitFor(() => shop.steps.includes('refunded 1200'))
-  expect(listBalances()).toEqual([0, 200, 0])
+  expect(listBalances()).toEqual([0, 0, 200])
 })
 
 test('a refund of an exchange is not recorded as if Stripe had made it', async () => {

@@ -150,15 +150,20 @@ export async function noteStuck(cluster: ChaosCluster, work: () => Promise<void>
 export async function recordEnd(cluster: ChaosCluster, shoppers: readonly ChaosShopper[]): Promise<void> {
   const { recorder } = cluster
   await noteStuck(cluster, () => cluster.whole())
+  // A second read could find a node behind again, because jobs and payments keep writing to the log.
+  let lastViews: readonly (View | null)[] = []
   await noteStuck(cluster, () =>
     until(
       'all nodes agree and are settled',
-      async () => disagreement(cluster, await cluster.views()),
+      async () => {
+        lastViews = await cluster.views()
+        return disagreement(cluster, lastViews)
+      },
       settleTimeoutMs,
     ),
   )
   const salesKnownAtMs = performance.now() + saleDelayMs
-  const views = (await cluster.views()).filter((view) => view !== null)
+  const views = lastViews.filter((view) => view !== null)
   recorder.add({ type: 'final', of: 'views', views, atMs: recorder.nowMs() })
   await noteStuck(cluster, () => recordCatalogAndOrders(cluster, views))
   for (const identity of shoppers.flatMap((shopper) => shopper.identities()))

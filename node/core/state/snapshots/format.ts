@@ -41,7 +41,8 @@ export function* compressBlocks(blocks: Iterable<Uint8Array>): Generator<Uint8Ar
 
 function decompressFrame(frame: Uint8Array): Buffer {
   try {
-    return zstdDecompressSync(frame, { maxOutputLength: blockSizeBytes })
+    // With room to spare in one chunk, zlib neither allocates a second nor copies the block.
+    return zstdDecompressSync(frame, { chunkSize: blockSizeBytes + 1, maxOutputLength: blockSizeBytes })
   } catch (error) {
     throw snapshotRejected(`a block can't be decompressed (${String(error)})`)
   }

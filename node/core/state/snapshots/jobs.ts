@@ -43,12 +43,16 @@ export type PrepareJob = JobFiles & {
   readonly kind: 'prepare'
   readonly snapshot: SnapshotKind
   readonly own: ShopState
+  /** Shared memory, which is 1 while `path` is still being written, and is notified after each write. */
+  readonly isGrowing: Int32Array
 }
 
 /**
  * How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly.
  */
 const busyTimeoutMs = 10_000
+/** An integrity check reads pages in order, so it is fastest with a cache that fits in the processor's. */
+const checkCacheSizeKibibytes = 512
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
 export function toDatabasePath(path: string): string {
@@ -70,16 +74,27 @@ function withFile<T>(path: string, flags: string, work: (descriptor: number) => 
   }
 }
 
-/** Returns a sequential reader, which returns fewer bytes than requested only at the end of the file. */
-export function createFileReader(descriptor: number): (sizeBytes: number) => Uint8Array {
+/**
+ * Returns a sequential reader, which returns fewer bytes than requested only at the end of the file. It waits
+ * there for as long as `isGrowing` says that more may follow.
+ */
+export function createFileReader(
+  descriptor: number,
+  isGrowing?: Int32Array,
+): (sizeBytes: number) => Uint8Array {
   return (sizeBytes) => {
     const bytes = Buffer.allocUnsafe(sizeBytes)
     let filled = 0
-    for (;;) {
+    while (filled < sizeBytes) {
+      // Check before the read, because the last bytes may arrive right after it.
+      const mayGrow = isGrowing !== undefined && Atomics.load(isGrowing, 0) === 1
       const count = readSync(descriptor, bytes, filled, sizeBytes - filled, null)
       filled += count
-      if (count === 0 || filled === sizeBytes) return bytes.subarray(0, filled)
+      if (count > 0) continue
+      if (!mayGrow) break
+      Atomics.wait(isGrowing, 0, 1)
     }
+    return bytes.subarray(0, filled)
   }
 }
 
@@ -154,7 +169,7 @@ export function prepareSnapshotFile(job: PrepareJob): ShopState {
   const file = toDatabasePath(job.path)
   try {
     withFile(job.path, 'r', (from) =>
-      withFile(file, 'ax', (to) => writeAll(to, decompressBlocks(createFileReader(from)))),
+      withFile(file, 'ax', (to) => writeAll(to, decompressBlocks(createFileReader(from, job.isGrowing)))),
     )
     const state = validateFile(file, job)
     withFile(file, 'r+', fsyncSync)
@@ -170,7 +185,9 @@ function validateFile(file: string, job: PrepareJob): ShopState {
   if (statSync(file).size === 0) throw snapshotRejected('it is empty')
   try {
     // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
-    using copy = closing(prepareDatabase(new Database(file), file, job.layout.schemas.shop, 'whole'))
+    using copy = closing(new Database(file))
+    copy.pragma(`cache_size = -${checkCacheSizeKibibytes}`)
+    prepareDatabase(copy, file, job.layout.schemas.shop, 'whole')
     return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } catch (error) {
     const translated = translateError(file, error)

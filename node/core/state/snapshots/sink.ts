@@ -85,6 +85,8 @@ export class FileSink implements SnapshotSink {
   readonly #threads: SnapshotThreads
   readonly #fileLock: Semaphore
   readonly #isFlushDue = createFlushCounter()
+  readonly #isGrowing = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)).fill(1)
+  #preparing: Promise<ShopState> | null = null
   #ended = false
 
   /**
@@ -105,27 +107,29 @@ export class FileSink implements SnapshotSink {
 
   async write(bytes: Uint8Array): Promise<void> {
     assert(!this.#ended, 'a finished snapshot accepts no more bytes')
+    const flush = this.#isFlushDue(bytes.byteLength)
     try {
-      await appendFile(this.#path, bytes, { mode: ownerOnly, flush: this.#isFlushDue(bytes.byteLength) })
+      await appendFile(this.#path, bytes, { mode: ownerOnly, flush })
     } catch (error) {
       // If the data directory was deleted, only reject the snapshot. A `StorageError` would end the process
       // before it has copied its deleted but still open databases back to disk.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw toRejection(error)
       throw translateError(this.#path, error)
     }
+    Atomics.notify(this.#isGrowing, 0)
+    // A large snapshot is decompressed while it arrives. `install` throws the error of that.
+    if (flush) this.#prepare().catch(() => undefined)
   }
 
   async install(swapped?: () => void): Promise<void> {
     assert(!this.#ended, 'a snapshot is installed once')
-    const { kind, connection, rows, own } = this.#options
+    const { kind, own } = this.#options
     const reject = async (error: unknown): Promise<never> => {
       await this.abandon()
       throw toRejection(error)
     }
-    const files = { shopFile: connection.file, path: this.#path, layout: rows.layout }
-    const copy = await this.#threads
-      .prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
-      .catch(reject)
+    this.#endWriting()
+    const copy = await this.#prepare().catch(reject)
     await removeInSteps(this.#path).catch(reject)
     const old = `${this.#path}.old`
     // A backup or an integrity check may read `shop.db` for minutes, so let reports run while it does.
@@ -152,7 +156,28 @@ export class FileSink implements SnapshotSink {
   async abandon(): Promise<void> {
     if (this.#ended) return
     this.#ended = true
+    this.#endWriting()
+    await this.#preparing?.catch(() => undefined)
     await removeSnapshotFiles(this.#path)
+  }
+
+  async #prepare(): Promise<ShopState> {
+    const { kind, connection, rows, own } = this.#options
+    this.#preparing ??= this.#threads.prepare({
+      kind: 'prepare',
+      snapshot: kind,
+      own: own(),
+      shopFile: connection.file,
+      path: this.#path,
+      layout: rows.layout,
+      isGrowing: this.#isGrowing,
+    })
+    return await this.#preparing
+  }
+
+  #endWriting(): void {
+    Atomics.store(this.#isGrowing, 0, 0)
+    Atomics.notify(this.#isGrowing, 0)
   }
 
   #addNewerMembers(copy: ShopState): void {

@@ -60,6 +60,7 @@ type SnapshotTransferOptions = Environment & {
   snapshotStore: SnapshotStore
   primaryTracker: Pick<PrimaryTracker, 'primary'>
   failureDetector: { alive(member: MemberId): boolean }
+  members: { isRemoved(member: MemberId): boolean }
   /** Called on a storage failure that the node can't survive. */
   fatal: (error: unknown) => void
 }
@@ -262,7 +263,7 @@ export class SnapshotTransfer {
     first: RequestOf<typeof snapshotReadRpc>,
     spentMs: number,
   ): Promise<Uint8Array> {
-    const { clock, rpc, logger, random } = this.#options
+    const { clock, rpc, logger, members, random } = this.#options
     const startedMs = clock.monotonicMs()
     // The link may have become too slow for the size that it has carried so far.
     const retry = { ...first, sizeBytesMax: Math.min(first.sizeBytesMax, chunkSizeBytesMin) }
@@ -272,9 +273,11 @@ export class SnapshotTransfer {
         const { bytes } = await rpc.request(from, snapshotReadRpc, request, chunkOptions)
         return Buffer.from(bytes, 'base64')
       } catch (error) {
-        const isExpired = isSoukError(error) && error.code === 'not-found'
-        const timeoutMs = getStallTimeoutMs(this.#receiving?.isSuperseded === true ? 0 : spentMs)
-        if (isExpired || clock.monotonicMs() - startedMs > timeoutMs) throw error
+        const isGone = members.isRemoved(from) || (isSoukError(error) && error.code === 'not-found')
+        // A backup may be downloaded at the same time, and nothing supersedes that.
+        const isSuperseded = this.#receiving?.snapshot === first.snapshot && this.#receiving.isSuperseded
+        const timeoutMs = getStallTimeoutMs(isSuperseded === true ? 0 : spentMs)
+        if (isGone || clock.monotonicMs() - startedMs > timeoutMs) throw error
         logger.debug({ from, offset: request.offset, reason: String(error) }, 'retrying a snapshot chunk')
       }
       await pause(clock, retryDelayMs * (0.5 + random.next()))

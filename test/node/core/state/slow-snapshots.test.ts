@@ -80,11 +80,10 @@ test.for([0, 500_000])('a snapshot arrives over a link that is slow from byte %i
   expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
 })
 
-test('a long download resumes after a minute without its link', async () => {
-  const { cluster, from, to } = await startVoterAndNonVoter()
+/** Runs the first 90 seconds of a download that takes two minutes. */
+async function startLongDownload(cluster: SimulatedCluster, from: Host, to: Host) {
   const { shop, clock } = from.parts
   const source = await cluster.run(shop.snapshot('catalog'))
-  // The download takes two minutes.
   const read = async (offset: number): Promise<Uint8Array> => {
     await pause(clock, 2_000)
     return await source.read(offset, Math.ceil(source.sizeBytes / 60))
@@ -94,6 +93,29 @@ test('a long download resumes after a minute without its link', async () => {
   const before = installed(to)
   const pulled = to.parts.snapshots.pullCatalog(from.id)
   await cluster.runFor(90_000)
+  return { before, pulled }
+}
+
+test.for([
+  ['removed', 6_000],
+  ['superseded', 30_000],
+] as const)('a long download ends early if its dead sender is %s', async ([fate, limitMs]) => {
+  const cluster = await stockedCluster(3, { eligible: 1 })
+  const [primary, from, to] = cluster.hosts as [Host, Host, Host]
+  const { pulled } = await startLongDownload(cluster, from, to)
+  const onFailure = vi.fn<() => void>()
+  pulled.catch(onFailure)
+  from.kill()
+  const sent = fate === 'superseded' ? primary.parts.snapshots.send(to.id) : null
+  if (fate === 'removed') await cluster.run(primary.api.cluster.removeMember(from.name))
+  await cluster.runFor(limitMs)
+  expect(onFailure).toHaveBeenCalledOnce()
+  if (sent !== null) await cluster.run(sent)
+})
+
+test('a long download resumes after a minute without its link', async () => {
+  const { cluster, from, to } = await startVoterAndNonVoter()
+  const { before, pulled } = await startLongDownload(cluster, from, to)
   cluster.network.partition([[from.id], [to.id]])
   await cluster.runFor(60_000)
   expect(installed(to)).toBe(before)

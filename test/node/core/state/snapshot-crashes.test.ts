@@ -5,11 +5,13 @@
  * files.
  */
 
+import { randomBytes } from 'node:crypto'
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { openStores } from '../../../../node/core/state/databases.ts'
+import { stepSizeBytes } from '../../../../node/core/state/large-files.ts'
 import {
   TestStateMachine,
   memoryStores,
@@ -36,6 +38,34 @@ function copyCrashImage(directory: string): string {
 function listTemporaryFiles(directory: string): string[] {
   return readdirSync(directory).filter((name) => /incoming|snapshot/.test(name))
 }
+
+test('a large snapshot is decompressed while it arrives, and is installed only if it is whole', async () => {
+  const source = memoryStores()
+  new TestStateMachine(source.shop).begin().change(replace('new'))
+  source.connections.shop.run('CREATE TABLE padding AS SELECT ? AS bytes', randomBytes(1.25 * stepSizeBytes))
+  const copy = await source.shop.snapshot('full')
+  const directory = join(temporaryDirectory(), 'n1')
+  const stores = openStores(directory, options())
+  onTestFinished(() => stores.close())
+  setCluster(stores)
+  const receivePart = async () => {
+    expect(listTemporaryFiles(directory)).toEqual([])
+    const sink = stores.shop.receive('full')
+    await sink.write(await copy.read(0, stepSizeBytes))
+    await expect.poll(() => listTemporaryFiles(directory), { timeout: 20_000 }).toHaveLength(2)
+    return sink
+  }
+  await (await receivePart()).abandon()
+  await expect((await receivePart()).install()).rejects.toThrow('truncated')
+  const sink = await receivePart()
+  await sink.write(await copy.read(stepSizeBytes, copy.sizeBytes))
+  await sink.install()
+  expect(stores.shop.versions.current()).toEqual(copy.catalog)
+  // Closing ends a thread that waits for more bytes.
+  const interrupted = await receivePart()
+  stores.close()
+  await expect(interrupted.install()).rejects.toThrow('stopped')
+})
 
 test('killed at any moment of an installation: the old rows or the new ones', async () => {
   const source = memoryStores()

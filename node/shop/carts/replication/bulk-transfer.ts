@@ -85,6 +85,7 @@ export class BulkTransfer {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   #foundUnderReplicated = false
+  /** When the hand-off first waited for a second voter. A member that restarts does not renew the wait. */
   #waitingSinceMs: number | null = null
 
   constructor(
@@ -150,12 +151,12 @@ export class BulkTransfer {
   #waitsForSecondVoter(): boolean {
     const { clock, homes, members, primaryTracker } = this.#context
     const voters = primaryTracker.voters()
-    const isComing =
-      voters.length === 1 &&
-      members.list().some(({ id, eligible }) => eligible && id !== voters[0] && !homes.lookup.isKnownDead(id))
-    const nowMs = clock.monotonicMs()
-    this.#waitingSinceMs = isComing ? (this.#waitingSinceMs ?? nowMs) : null
-    return this.#waitingSinceMs !== null && nowMs - this.#waitingSinceMs < secondVoterWaitMsMax
+    const candidates =
+      voters.length === 1 ? members.list().filter(({ id, eligible }) => eligible && id !== voters[0]) : []
+    if (candidates.length === 0) this.#waitingSinceMs = null
+    if (candidates.every(({ id }) => homes.lookup.isKnownDead(id))) return false
+    this.#waitingSinceMs ??= clock.monotonicMs()
+    return clock.monotonicMs() - this.#waitingSinceMs < secondVoterWaitMsMax
   }
 
   async #readRange(cursors: readonly [MemberId, Cursor][]): Promise<Page> {

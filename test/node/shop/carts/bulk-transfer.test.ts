@@ -162,6 +162,22 @@ test.each(['comes', 'never comes'])('idle carts wait for a second voter that %s'
   expect(first.parts.raftDriver.config.voters).toHaveLength(fate === 'comes' ? 2 : 1)
 })
 
+test('a second voter that restarts does not make idle carts wait longer', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, entriesPerMemberMax + 1_000)
+  const second = cluster.addHost()
+  const startWithoutLog = async (): Promise<void> => {
+    vi.spyOn(second.start().replica.parts.primaryTracker, 'receive').mockReturnValue()
+    await cluster.runFor(quietMs)
+    cluster.scheduler.jump(secondVoterWaitMsMax / 2)
+  }
+  await startWithoutLog()
+  second.kill()
+  await cluster.runFor(quietMs)
+  await startWithoutLog()
+  await cluster.poll('the carts have moved', () => users.every((user) => has(second, user)), 1_000)
+})
+
 test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {
   const records = vi.spyOn(CartTable.prototype, 'records')
   onTestFinished(() => records.mockRestore())

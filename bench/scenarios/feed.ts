@@ -30,7 +30,8 @@ export const feed = defineScenario({
     repeatedMs: toFigure('of a repeated one'),
     soldOutMs: toFigure('after a variant has sold out'),
     repricedMs: toFigure('after a change of a price'),
-    plainMs: { name: 'repeated, without compression', unit: 'ms', ratio: noise.latency },
+    firstPlainMs: { name: 'the first without compression', unit: 'ms', ratio: noise.latency },
+    plainMs: toFigure('repeated, without compression'),
   },
   async run({ clusters, scale, alternate }) {
     const count = scale(productsPerFile)
@@ -53,7 +54,9 @@ export const feed = defineScenario({
       // Indexing the change is no part of a download.
       await cluster.waitForRest()
       const repricedMs = await download(cluster, 'gzip', 2)
-      return { firstMs, repeatedMs, soldOutMs, repricedMs, plainMs: await download(cluster, 'identity', 2) }
+      const firstPlainMs = await download(cluster, 'identity', 2)
+      const plainMs = await download(cluster, 'identity', 2)
+      return { firstMs, repeatedMs, soldOutMs, repricedMs, firstPlainMs, plainMs }
     })
   },
 })

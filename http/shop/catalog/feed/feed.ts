@@ -5,7 +5,7 @@ import { defineService, type AppContext } from '../../../core/context.ts'
 import { readHeader } from '../../../core/routes/input.ts'
 import { publicFile } from '../../../core/routes/page.ts'
 import { acceptsEncoding } from '../../../core/server/compression.ts'
-import { joinGzip, joinPlain, toChunk, type Chunk } from './gzip.ts'
+import { joinGzip, toChunk, type Chunk } from './gzip.ts'
 import { escapeXml } from './items.ts'
 import { FeedSegments } from './segments.ts'
 
@@ -28,10 +28,15 @@ async function* readFeed(shop: AppContext): AsyncGenerator<Chunk> {
   yield toChunk('</channel></rss>\n')
 }
 
+async function* readPlainFeed(shop: AppContext): AsyncGenerator<Uint8Array> {
+  const segments = getSegments(shop)
+  for await (const chunk of readFeed(shop)) yield segments.getText(chunk)
+}
+
 function respond(shop: AppContext, context: Context): Response {
   const isCompressed = acceptsEncoding(readHeader(context, 'accept-encoding') ?? '', 'gzip')
-  const join = isCompressed ? joinGzip : joinPlain
-  const body = context.req.method === 'HEAD' ? null : ReadableStream.from(join(readFeed(shop)))
+  const parts = isCompressed ? joinGzip(readFeed(shop)) : readPlainFeed(shop)
+  const body = context.req.method === 'HEAD' ? null : ReadableStream.from(parts)
   return shop.responses.raw(body, 200, {
     'Content-Type': 'application/xml; charset=utf-8',
     Vary: 'Accept-Encoding',

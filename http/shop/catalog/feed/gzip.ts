@@ -43,10 +43,9 @@ export function toChunk(text: string): Chunk {
   }
 }
 
-/** Yields the texts of the chunks in UTF-8. */
-export async function* joinPlain(chunks: AsyncIterable<Chunk>): AsyncGenerator<Uint8Array> {
-  for await (const { deflated, sizeBytes } of chunks)
-    yield inflateRawSync(deflated, { ...options, chunkSize: sizeBytes + constants.Z_MIN_CHUNK })
+/** Returns a chunk's text in UTF-8. */
+export function inflateChunk({ deflated, sizeBytes }: Chunk): Uint8Array {
+  return inflateRawSync(deflated, { ...options, chunkSize: sizeBytes + constants.Z_MIN_CHUNK })
 }
 
 /** Yields the texts of the chunks as a gzip file. */

@@ -6,7 +6,7 @@ import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { Semaphore } from '../../../../node/util/concurrency.ts'
 import { ReadSet } from '../../../../node/util/read-set.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { toChunk, type Chunk } from './gzip.ts'
+import { inflateChunk, toChunk, type Chunk } from './gzip.ts'
 import { renderItems } from './items.ts'
 
 /** A step ends when it has read or written this many characters, which takes a few milliseconds. */
@@ -84,7 +84,10 @@ export class FeedSegments {
   readonly #segments = new Map<string, Segment>()
   /** All downloads together take one step per event loop tick, and no two render the same segment. */
   readonly #turns = new Semaphore(1)
+  /** Has the chunks of `#segments`, each with its text if that is kept too. */
+  readonly #texts = new Map<Chunk, Uint8Array | null>()
   #sizeBytes = 0
+  #textsSizeBytes = 0
 
   constructor(sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
@@ -100,6 +103,26 @@ export class FeedSegments {
       }
       after = last
     }
+  }
+
+  /**
+   * Returns a chunk's text in UTF-8. Inflating costs several times as much as sending, so the text is kept in
+   * the memory that the segments leave free.
+   */
+  getText(chunk: Chunk): Uint8Array {
+    const kept = this.#texts.get(chunk)
+    const text = kept ?? inflateChunk(chunk)
+    if (kept === null && text.length <= this.#freeBytes) this.#setText(chunk, text)
+    return text
+  }
+
+  get #freeBytes(): number {
+    return this.#sizeBytesMax - this.#sizeBytes - this.#textsSizeBytes
+  }
+
+  #setText(chunk: Chunk, text: Uint8Array | null): void {
+    this.#textsSizeBytes += (text?.length ?? 0) - (this.#texts.get(chunk)?.length ?? 0)
+    this.#texts.set(chunk, text)
   }
 
   #get(shop: AppContext, after: string): Promise<Segment> {
@@ -118,14 +141,23 @@ export class FeedSegments {
    * so it would evict each before the next download needs it.
    */
   #keep(after: string, segment: Segment): void {
-    for (const [key, { sizeBytes }] of this.#segments) {
+    for (const [key, { chunks, sizeBytes }] of this.#segments) {
       const isWithin = key > after && (segment.last === null || key < segment.last)
       if (key !== after && !isWithin) continue
       this.#segments.delete(key)
       this.#sizeBytes -= sizeBytes
+      for (const chunk of chunks) {
+        this.#setText(chunk, null)
+        this.#texts.delete(chunk)
+      }
     }
     if (this.#sizeBytes + segment.sizeBytes > this.#sizeBytesMax) return
     this.#segments.set(after, segment)
     this.#sizeBytes += segment.sizeBytes
+    for (const chunk of segment.chunks) this.#setText(chunk, null)
+    for (const chunk of this.#texts.keys()) {
+      if (this.#freeBytes >= 0) break
+      this.#setText(chunk, null)
+    }
   }
 }

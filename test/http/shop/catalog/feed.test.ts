@@ -228,6 +228,25 @@ test('the segments beyond the memory limit are rendered for each download', asyn
   expect(renders.mock.calls.length).toBeLessThan(all)
 })
 
+test('inflated texts are kept in the free memory, and give way to new segments', async () => {
+  const { app, renders } = await startSegmentedShop()
+  const sizeBytesMax = 200_000
+  const segments = new FeedSegments(sizeBytesMax)
+  const measureKeptBytes = async (): Promise<number> => {
+    const chunks = await Array.fromAsync(segments.read({ node: app.node, shopUrl: app.url } as AppContext))
+    const kept = chunks.filter((chunk) => Object.is(segments.getText(chunk), segments.getText(chunk)))
+    return kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  }
+  const beforeBytes = await measureKeptBytes()
+  expect(beforeBytes).toBeLessThan(sizeBytesMax)
+  const added = Array.from({ length: 600 }, (_, number) => toProduct(`q${number}`))
+  await load(app, added)
+  expect(await measureKeptBytes()).toBeLessThan(beforeBytes)
+  renders.mockClear()
+  await measureKeptBytes()
+  expect(renders).not.toHaveBeenCalled()
+})
+
 test('the feed is compressed on request, and its downloads are limited', async () => {
   const { app } = await stockedShop({
     http: { budgets: { feeds: { address: { perSecond: 0.001, burst: 2 } } } },

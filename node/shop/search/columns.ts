@@ -18,13 +18,13 @@ import { StringPool } from './string-pool.ts'
 import { VariantColumns } from './variant-columns.ts'
 
 /** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
-export const stepRows = 500
+export const stepRows = 240
 /** A step also ends after this many characters of product JSON. */
 const stepLengthMax = 1024 * 1024
 /** Rows per query. Few, because a row may have a megabyte. */
 const queryRows = 20
 /** Rows whose fingerprints are compared per step. */
-const checkedStepRows = 8_000
+const checkedStepRows = 2_000
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }

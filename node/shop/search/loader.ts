@@ -7,6 +7,12 @@ import { loadLanguage, toLanguageCode } from './text/languages.ts'
 /** How long the text index may be behind before searches that accept partial results stop waiting for it. */
 const indexWaitMs = 1_000
 
+/**
+ * The limits of text indexing in one tick. A count alone would not do, because the first steps take several
+ * times as long, until V8 has optimized their code.
+ */
+const indexSlice = { stepsMax: 4, msMax: 8 }
+
 /** Runs `step` once per event loop tick, until it returns false. */
 class SteppedTask {
   readonly #clock: Clock
@@ -60,7 +66,15 @@ export class ProductLoader {
     this.#index = index
     this.#logger = logger
     this.#lists = new SteppedTask(clock, () => lists.prepare())
-    this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && index.prepare())
+    this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && this.#indexSlice())
+  }
+
+  /** Returns false when the text index is up to date. */
+  #indexSlice(): boolean {
+    const endMs = this.#clock.monotonicMs() + indexSlice.msMax
+    for (let steps = 1; this.#index.prepare(); steps += 1)
+      if (steps === indexSlice.stepsMax || this.#clock.monotonicMs() >= endMs) return true
+    return false
   }
 
   /** Returns a promise while the columns are being loaded, otherwise null. */

@@ -11,8 +11,8 @@ import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
 import { Segment, segmentRows, type Lookup, type Matches, type Postings } from './segment.ts'
 import { TermDictionary } from './term-dictionary.ts'
 
-/** The work of one step, which takes about 10 ms. Its unit is a character of product JSON. */
-const stepWork = 80_000
+/** The work of one step, which takes about 3 ms. Its unit is a character of product JSON. */
+const stepWork = 20_000
 /** The work of reading a row. */
 const rowWork = 500
 /** The work of adding a term to the dictionary. */

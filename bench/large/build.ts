@@ -5,14 +5,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CartDocument, newLineage, writerId } from '../../crdt/cart.ts'
 import { createIdentity } from '../../node/core/network/transport.ts'
-import { openStores } from '../../node/core/state/databases.ts'
-import { application, type ShopStores } from '../../node/modules.ts'
+import type { ShopStores } from '../../node/modules.ts'
 import { closing } from '../../node/util/closing.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import { createIncarnationId } from '../../node/util/ids.ts'
 import { seededRandom } from '../../test/sim/machines/random.ts'
 import { cycle } from '../shop.ts'
 import { History } from './history.ts'
+import { ownRelease, type Release } from './release.ts'
 import { toCartUser, toVariantId, type Size } from './rows.ts'
 
 /** A built shop. Its rows are those of `rows.ts` at the time `nowMs`, and use log indexes below `index`. */
@@ -41,7 +41,7 @@ function addCarts({ local }: ShopStores, size: Size, nowMs: number): void {
     local.carts.put({ user: toCartUser(number, size, nowMs), ...cycle(documents, number) })
 }
 
-function openShop(directory: string) {
+function openShop(directory: string, { application, openStores }: Release) {
   const options = {
     application,
     createIdentity,
@@ -51,17 +51,17 @@ function openShop(directory: string) {
 }
 
 /** Runs the migrations that were added since the shop was built. */
-export function migrateShop(directory: string): void {
-  openShop(directory)[Symbol.dispose]()
+export function migrateShop(directory: string, release = ownRelease): void {
+  openShop(directory, release)[Symbol.dispose]()
 }
 
-function build(directory: string, size: Size): BuiltShop {
-  using stores = openShop(directory)
+function build(directory: string, size: Size, release: Release): BuiltShop {
+  using stores = openShop(directory, release)
   // An interrupted build starts over, so it needs no journal. SQLite turns it off only in unsafe mode.
   for (const { database } of [stores.connections.shop, stores.connections.local])
     database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -1000000')
   const nowMs = Date.now()
-  const history = new History(stores, size, nowMs)
+  const history = new History(release, stores, size, nowMs)
   const steps = [
     ['products', stores.shop, () => history.addProducts()],
     ['accounts', stores.shop, () => history.addAccounts()],
@@ -77,17 +77,17 @@ function build(directory: string, size: Size): BuiltShop {
 }
 
 /** Returns the shop of this size in `cache`. Builds it, unless a recent run has. */
-export function findOrBuildShop(cache: string, size: Size): BuiltShop {
+export function findOrBuildShop(cache: string, size: Size, release = ownRelease): BuiltShop {
   const directory = join(cache, `large-${size.orders}`)
   const marker = join(directory, 'built.json')
   const found = existsSync(marker) ? (JSON.parse(readFileSync(marker, 'utf8')) as BuiltShop) : null
   if (found !== null && Date.now() - found.nowMs < ageMsMax) {
-    migrateShop(directory)
+    migrateShop(directory, release)
     return { ...found, directory }
   }
   console.error(`building ${directory}`)
   rmSync(directory, { recursive: true, force: true })
-  const built = build(directory, size)
+  const built = build(directory, size, release)
   writeFileSync(marker, JSON.stringify(built))
   return built
 }

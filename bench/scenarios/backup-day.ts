@@ -9,7 +9,7 @@ import { dayMs, hourMs, minuteMs } from '../../node/util/durations.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server, type S3Server } from '../../test/fixtures/s3-server.ts'
 import type { Cluster } from '../cluster.ts'
-import { fill } from '../large/fill.ts'
+import { fill, findBaseShop } from '../large/fill.ts'
 import { toSize } from '../large/rows.ts'
 import { defineScenario, mapBoth, type Run } from '../scenario.ts'
 import { addLamp, createGuests, createOrder, putLamp } from '../shop.ts'
@@ -45,7 +45,8 @@ async function prepareShop(run: Run, side: 'base' | 'head', server: S3Server, cl
   const cluster = cleanup.use(
     await run.clusters[side].prepareAnother({ nodes: 1, env, disablesBudgets: true }),
   )
-  await fill(cluster, run.clusters.base, toSize(run.scale(ordersBefore)))
+  const { base } = run.clusters
+  await fill(cluster, base, await findBaseShop(base, toSize(run.scale(ordersBefore))))
   return { cluster, source: [env.SOUK_BACKUP_TO, ...server.args], setClock }
 }
 

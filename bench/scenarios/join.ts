@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { minuteMs } from '../../node/util/durations.ts'
 import type { Cluster } from '../cluster.ts'
-import { fill } from '../large/fill.ts'
+import { fill, findRealShop } from '../large/fill.ts'
 import { toSize } from '../large/rows.ts'
 import { defineScenario, mapBoth, noise } from '../scenario.ts'
 
 const orders = 100_000
+const products = 50_000
 const pollMs = 250
 const timeoutMs = 10 * minuteMs
 
@@ -62,10 +63,11 @@ export const join = defineScenario({
   },
   async run({ clusters, scale }) {
     await using cleanup = new AsyncDisposableStack()
-    const size = { ...toSize(scale(orders)), expiredGuests: 0 }
+    const size = { ...toSize(scale(orders)), products: scale(products), expiredGuests: 0 }
+    const built = await findRealShop(clusters.base, size)
     const prepare = async (tree: Cluster): Promise<Cluster> => {
       const cluster = cleanup.use(await tree.prepareAnother({ nodes: 3, disablesBudgets: true }))
-      await fill(cluster, clusters.base, size)
+      await fill(cluster, clusters.base, built)
       return cluster
     }
     const shops = { base: await prepare(clusters.base), head: await prepare(clusters.head) }

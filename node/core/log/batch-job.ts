@@ -1,12 +1,18 @@
 import type { Environment } from '../../util/environment.ts'
+import type { LogIndex } from '../../util/ids.ts'
 import { pause, repeatingTask } from '../../util/timing.ts'
 import type { LogClient } from './client.ts'
 
 const pollIntervalMs = 2_000
 /** A batch takes a few milliseconds, so this pause leaves most of the primary's time to requests. */
 const pauseMs = 10
+/** The longest that a batch waits for an idle log, so that a job also ends in a shop that is always busy. */
+const deferralMsMax = 5_000
 
-type Context = Pick<Environment, 'clock' | 'logger'> & { readonly log: Pick<LogClient, 'mayRunJobs'> }
+type Context = Pick<Environment, 'clock' | 'logger'> & {
+  readonly log: Pick<LogClient, 'mayRunJobs'>
+  readonly raftDriver: { readonly appliedIndex: LogIndex; readonly raft: { readonly lastIndex: LogIndex } }
+}
 
 /** Work that the primary does in commands of bounded size, such as filling a table from another. */
 type BatchJob = {
@@ -16,12 +22,25 @@ type BatchJob = {
   readonly failureMessage: string
 }
 
-/** While this node is the primary, runs one batch at a time for as long as the job is due. */
+/** Resolves after a pause in which no command was under way, or after `deferralMsMax`. */
+async function waitForIdleLog({ clock, raftDriver }: Context): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + deferralMsMax
+  let appliedIndex: LogIndex
+  do {
+    appliedIndex = raftDriver.appliedIndex
+    await pause(clock, pauseMs)
+  } while (raftDriver.raft.lastIndex > appliedIndex && clock.monotonicMs() < deadlineMs)
+}
+
+/**
+ * While this node is the primary, runs one batch at a time for as long as the job is due. Other commands go
+ * first, so the work that a sale causes is mostly done after its peak.
+ */
 export function startBatchJob(core: Context, job: BatchJob): void {
   const catchUp = async (): Promise<void> => {
     while (core.log.mayRunJobs() && job.isDue()) {
-      await job.runBatch()
-      await pause(core.clock, pauseMs)
+      await waitForIdleLog(core)
+      if (core.log.mayRunJobs()) await job.runBatch()
     }
   }
   repeatingTask(core, pollIntervalMs, catchUp, job.failureMessage)

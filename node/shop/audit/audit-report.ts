@@ -30,15 +30,15 @@ function matches({ words, type, from, to }: Filter, entry: AuditEntry): boolean 
 function findCandidates(reader: Reader, { words, type, from, to }: Filter, before: number): IdRange {
   const tail = measureTail(reader)
   if (before > tail.first) return { first: tail.first, last: Math.min(before - 1, tail.last) }
-  const floorSql = 'SELECT last_id FROM audit_ranges WHERE last_id < ? ORDER BY last_id DESC LIMIT 1 OFFSET ?'
-  const [floor = 0] = reader.numbers(floorSql, before, rangesPerStep)
+  const afterSql = 'SELECT last_id FROM audit_ranges WHERE last_id < ? ORDER BY last_id DESC LIMIT 1 OFFSET ?'
+  const [after = 0] = reader.numbers(afterSql, before, rangesPerStep)
   const sql = `SELECT first_id AS first, min(last_id, ?) AS last FROM audit_ranges
     WHERE last_id > ? AND last_id <= (SELECT min(last_id) FROM audit_ranges WHERE last_id >= ?)
       AND latest_at >= ? AND earliest_at < ? AND instr(nouns, ?)
       AND NOT EXISTS (SELECT 1 FROM json_each(?) WHERE instr(words, value) = 0)
     ORDER BY last_id DESC LIMIT 1`
-  const found = reader.one<IdRange>(sql, before - 1, floor, before - 1, from, to, type, JSON.stringify(words))
-  return found ?? { first: floor + 1, last: floor }
+  const found = reader.one<IdRange>(sql, before - 1, after, before - 1, from, to, type, JSON.stringify(words))
+  return found ?? { first: after + 1, last: after }
 }
 
 /** @throws `invalid-request` for a cursor of another list */

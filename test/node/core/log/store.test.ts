@@ -83,6 +83,16 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     stores.close()
   })
 
+  test('reads evicted entries from the disk, also after a truncation below the cached ones', () => {
+    const { log } = createBackend().open()
+    const append = [1, 2, 3, 4].map((index) => entry(index, 1))
+    log.persist({ ...noWrite, append })
+    log.evictBefore(4)
+    expect(log.entries(1, 4, 1_000)).toEqual(append)
+    log.persist({ ...noWrite, truncateFrom: 2, append: [entry(2, 2)] })
+    expect(log.entries(1, 4, 1_000)).toEqual([entry(1, 1), entry(2, 2)])
+  })
+
   test('rejects gaps, duplicate entries and a decreasing term', () => {
     const stores = createBackend().open()
     stores.log.persist({ ...noWrite, hardState: { term: 2, vote: null }, append: [entry(1, 2)] })

@@ -195,7 +195,7 @@ test(
 test('every chunk that is loaded on first use can be loaded', async () => {
   const lib = join(out, 'bundle/lib')
   const chunks = globSync('*.js', { cwd: lib }).filter(
-    (name) => !/^main\.js$|-(worker|thread)\.js$/.test(name),
+    (name) => !/^main\.js$|-(worker|thread|process)\.js$/.test(name),
   )
   expect(chunks.toSorted().join()).toMatch(/nodemailer.*stripe/)
   await run(

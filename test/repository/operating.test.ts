@@ -86,9 +86,12 @@ test('the production test follows every command of its pages, and finds those th
   expect(listUnreadHeadings()).toEqual([])
 })
 
-test('each figure in the tables for users is one of the benchmarks', () => {
-  const figures = findAll(read('docs/operating/capacity.md'), /(?<=\| )([\d.,]+(?:\/s| ms| MiB))(?= \|)/g)
-  const results = read('bench/README.md')
-  expect(figures).not.toEqual([])
-  expect(figures.filter((figure) => !results.includes(`| ${figure} |`))).toEqual([])
-})
+test.each(['README.md', 'docs/operating/capacity.md'])(
+  'each figure in %s is one of the benchmarks',
+  (page) => {
+    const figures = findAll(read(page), /(?<=\| )([\d.,]+(?:\/s| ms| MiB))(?= \|)/g)
+    const results = read('bench/README.md')
+    expect(figures).not.toEqual([])
+    expect(figures.filter((figure) => !results.includes(`| ${figure} |`))).toEqual([])
+  },
+)

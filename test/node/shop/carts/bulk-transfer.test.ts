@@ -176,6 +176,7 @@ test('a second voter that restarts does not make idle carts wait longer', async 
   await cluster.runFor(quietMs)
   await startWithoutLog()
   await cluster.poll('the carts have moved', () => users.every((user) => has(second, user)), 1_000)
+  expect(cluster.host('n1').parts.raftDriver.config.voters).toHaveLength(1)
 })
 
 test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {

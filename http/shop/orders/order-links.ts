@@ -39,6 +39,8 @@ type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'> & {
   /** Lets a `payment` token give the shipping address to the provider, whose page may show it. */
   readonly sharesAddress?: true | undefined
 }
+/** An order that a link has opened. The payment links on its pages grant as much as that link. */
+export type LinkedOrder = OrderRecord & { readonly linkSharesAddress?: true | undefined }
 /** What a valid token grants. Check it against the order with `isCurrentLink`. */
 type LinkClaims = LinkTarget & { readonly scope: LinkScope }
 

@@ -49,12 +49,15 @@ function createGatewayProvider(
     isOffered: (amount) => gateways.listOffered(amount).includes(gateway),
     start: async (order, sharesAddress) => {
       const { id, number, contact } = order
-      const whole = sharesAddress && contact === undefined ? (await node.orders.get(id)).order : order
-      const shipping = { recipient: toRecipient(whole), addressChangeIndex: whole.addressChangeIndex }
+      const whole = contact === undefined ? (await node.orders.get(id)).order : order
+      // An order without a contact can't be looked up.
+      const isPublic = !sharesAddress && whole.contact !== undefined
+      const recipient = isPublic ? null : toRecipient(whole)
       const { i18n } = branding
       // Rounded, so that a retry at another node has the same URLs, and so the same idempotency key.
       const urls = links.returnUrls(
-        order,
+        // A shopper who returns to try again must not lose the address, which this provider has anyway.
+        { ...order, sharesAddress: recipient === null ? undefined : true },
         Math.floor(clusterTime.calendarMs() / hourMs) * hourMs,
         'link_token',
       )
@@ -62,7 +65,9 @@ function createGatewayProvider(
       const paidUrl = `${urls.paidUrl}&from=gateway`
       const page = {
         ...urls,
-        ...shipping,
+        recipient,
+        addressChangeIndex: whole.addressChangeIndex,
+        isPublic,
         paidUrl,
         title,
         email: contact?.email || null,

@@ -43,6 +43,8 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider?: Pay
     return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
   } catch (error) {
     if (!isSoukError(error)) throw error
+    if (error.code === 'forbidden')
+      return { title, body: page(html`<p class="notice">${i18n.t('pay.instructionsPrivate')}</p>`) }
     shop.logger.warn({ order: order.id, code: error.code }, 'failed to start an online payment')
     const reason = error.data['failure'] === 'amount' ? 'pay.amountRefused' : 'pay.unavailable'
     const content = html`<p class="notice" role="alert">${i18n.t(reason)}</p>

@@ -44,7 +44,7 @@ export type Dispute = {
   dispute_channel?: string
   dispute_outcome?: { outcome_code?: string; outcome_reason?: string; amount_refunded?: Money }
   disputed_transactions?: { seller_transaction_id?: string }[]
-  adjudications?: { type: string }[]
+  adjudications?: { type: string; adjudication_time?: string }[]
   fund_movements?: Movement[]
   /** The older form of `fund_movements`, without holds. A dispute may have both. */
   money_movements?: Movement[]

@@ -107,22 +107,28 @@ function sumTaken(host: GatewayHost, dispute: Dispute, refunds: readonly Refund[
   return debited - counted - sumOf('CREDIT')
 }
 
+function hasAgreement({ status, dispute_outcome: outcome }: Dispute): boolean {
+  return status === 'RESOLVED' && agreedPattern.test(outcome?.outcome_reason ?? '')
+}
+
 function isAgreed(dispute: Dispute): boolean {
-  const { status, dispute_outcome: outcome } = dispute
-  const isDecided = hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
-  return status === 'RESOLVED' && !isDecided && agreedPattern.test(outcome?.outcome_reason ?? '')
+  return hasAgreement(dispute) && !hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
 }
 
 /** Returns the status of a resolved dispute. It is `unclear` unless its outcome and its money agree. */
 function readOutcome(dispute: Dispute, taken: number, hasRefund: boolean): GatewayDispute['status'] {
-  const { outcome_code: code = '', amount_refunded: refunded } = dispute.dispute_outcome ?? {}
+  const {
+    outcome_code: code = '',
+    outcome_reason: why = '',
+    amount_refunded: refunded,
+  } = dispute.dispute_outcome ?? {}
   if (taken > 0) return buyerOutcomes.has(code) && !isAgreed(dispute) ? 'lost' : 'unclear'
   if (sellerOutcomes.has(code)) return 'won'
   if (!buyerOutcomes.has(code)) return 'unclear'
   if (hasRefund) return 'refunded'
   // The merchant has sent a replacement, or PayPal has paid the buyer itself.
   const isFree = isAgreed(dispute)
-    ? Number(refunded?.value ?? 0) === 0
+    ? Number(refunded?.value ?? 0) === 0 && !why.includes('REFUND')
     : hasAdjudication(dispute, 'PAYOUT_TO_BUYER') && !hasAdjudication(dispute, 'RECOVER_FROM_SELLER')
   return isFree ? 'won' : 'unclear'
 }
@@ -142,12 +148,29 @@ function mayBeBooked(
   })
 }
 
+/**
+ * Returns the transactions of a dispute that are older than the first decision against the merchant, and are
+ * not known as reversals. Beside a later one, they are refunds, as when a settled dispute has reopened.
+ */
+function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remote: Dispute): Refund[] {
+  const decisions = (remote.adjudications ?? []).filter(({ type }) => type === 'RECOVER_FROM_SELLER')
+  if (decisions.length === 0) return []
+  const decidedMs = Math.min(...decisions.map(({ adjudication_time: time = '' }) => Date.parse(time)))
+  const reversed = [...payment.reversals, ...reversals.map(({ id }) => id)]
+  return (unit.payments?.refunds ?? []).filter(({ id, create_time: time = '' }) => {
+    return listNamed(remote).includes(id) && !reversed.includes(id) && Date.parse(time) < decidedMs
+  })
+}
+
 /** Returns the state of a dispute, and those of the order's refunds that it names. */
 function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, remote: Dispute) {
   const named = listNamed(remote)
   const isReversed = ({ id }: Refund): boolean => shown.reversals.some((one) => one.id === id)
+  const undecided = listUndecided(payment, shown, remote)
+  const isRecovered = undecided.length === 0 || undecided.length < named.length
   const refunds = (shown.unit.payments?.refunds ?? []).filter((one) => {
-    const isRefund = isAgreed(remote) || (precedes(one, remote) && !isReversed(one))
+    const isEarlier = precedes(one, remote) || (isRecovered && undecided.includes(one))
+    const isRefund = isAgreed(remote) || (isEarlier && !isReversed(one))
     return named.includes(one.id) && !isHold(one, payment) && (isRefund || isKnownRefund(one, payment))
   })
   const taken = sumTaken(host, remote, refunds)
@@ -155,10 +178,12 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
   const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
-  const isClear = taken === 0 || (taken > 0 && !mayBeBooked(payment, shown, remote, own))
+  // An agreement that follows a decision does not say which of their transactions is its refund.
+  const isMixed = hasAgreement(remote) && named.length - refunds.length > 1
+  const isClear = taken === 0 || (taken > 0 && !isMixed && !mayBeBooked(payment, shown, remote, own))
   const status = isClear ? outcome : 'unclear'
   // The money moves minutes before the outcome says whether the merchant has agreed to it.
-  const isDecided = isOpen ? hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
+  const isDecided = isOpen ? isRecovered && hasAdjudication(remote, 'RECOVER_FROM_SELLER') : !isAgreed(remote)
   const isBooked = isDecided && status !== 'unclear'
   const wasDebited = listMovements(remote).length > 0
   const reversals = isBooked && wasDebited ? own.filter((id) => refunds.every((one) => one.id !== id)) : []

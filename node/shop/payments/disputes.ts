@@ -13,7 +13,9 @@ import {
   findSession,
   getChargedBack,
   isReversal,
+  isUnresolved,
   reversalsMax,
+  toFailure,
   type Dispute,
   type PaymentRecord,
   type RefundReport,
@@ -30,6 +32,40 @@ export type DisputesBody = {
   refunds?: RefundReport[] | undefined
   /** The record's revision from before the provider was asked. Without one, the report counts anyway. */
   revision?: number | undefined
+}
+
+/** A dispute that a notice names, with as much of its state as the notice has. */
+export type NamedDispute = Pick<Dispute, 'id' | 'payment' | 'amount'> & Partial<Dispute>
+
+/** Starts the id of money that no dispute explains. Unlike a dispute, it is gone once it is not reported. */
+const unexplainedPrefix = 'unclear-'
+/** Notices may be reordered, so their statuses only advance. An appeal can turn a loss into a win. */
+const noticeStatuses: readonly Dispute['status'][] = ['open', 'lost', 'won']
+const disputedFailure = 'not sent, because a dispute may have returned this money'
+
+/**
+ * Adds the disputes that a provider does not show, as to a key without the permission. Unless a notice has
+ * their state, they are `unclear`, which holds the order and bars refunds until staff have looked them up.
+ * @param listed Null if the list itself can't be read.
+ */
+export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?: NamedDispute): Dispute[] {
+  const isUnexplained = ({ id }: Dispute): boolean => id.startsWith(unexplainedPrefix)
+  const shown = listed ?? recorded.filter(isUnexplained)
+  const toUnclear = (dispute: NamedDispute): Dispute => {
+    return { ...dispute, status: 'unclear', reason: `can’t read dispute ${dispute.id}` }
+  }
+  const unresolved = recorded.filter((one) => isUnresolved(one) && !isUnexplained(one))
+  const others = new Map(unresolved.map((dispute) => [dispute.id, toUnclear(dispute)]))
+  if (named !== undefined) {
+    const { id, status, reason = '' } = named
+    const known = recorded.find((one) => one.id === id)
+    const before = noticeStatuses.indexOf(known?.status ?? 'open')
+    if (status !== undefined && noticeStatuses.indexOf(status) >= before)
+      others.set(id, { ...named, status, reason })
+    else if (known === undefined) others.set(id, toUnclear(named))
+  }
+  for (const { id } of shown) others.delete(id)
+  return [...shown, ...others.values()]
 }
 
 /** The result does not depend on the order of the fields. */
@@ -86,6 +122,22 @@ function describeHold({ disputes }: PaymentRecord): string {
 }
 
 /**
+ * Returns a failure for each queued refund whose payment a dispute has since taken, or may take. Staff did
+ * not know that, and a provider may make a partial refund on top of a partial chargeback.
+ */
+function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord, payment: string) {
+  const isAtRisk = disputes.some((dispute) => {
+    if (dispute.payment !== payment) return false
+    const before = known.disputes.find(({ id }) => id === dispute.id)
+    if (getChargedBack(dispute) > (before === undefined ? 0 : getChargedBack(before))) return true
+    if (dispute.status === 'open') return dispute.isRefundable !== true
+    return dispute.status !== 'won' && dispute.status !== before?.status
+  })
+  const queued = refunds.filter((one) => one.payment === payment && one.status === 'requested' && !one.isSent)
+  return isAtRisk ? queued.map((refund) => toFailure(refund, disputedFailure)) : []
+}
+
+/**
  * Records the states of disputes with their chargebacks, and holds the order unless all are won or refunded.
  * Returns whether anything changed. Nothing does if another report has come between, which may be newer.
  */
@@ -112,8 +164,10 @@ export function applyDisputes(
     if (entry !== null) appendReport(tables, order, entry, findSession(record, dispute.payment), position)
   }
   tables.payments.put(record)
-  if (payment !== undefined && refunds !== undefined)
-    applyRefunds(tables, { order: id, payment, refunds }, position)
+  if (payment !== undefined && refunds !== undefined) {
+    const stopped = stopRefunds(known, record, payment)
+    applyRefunds(tables, { order: id, payment, refunds: [...refunds, ...stopped] }, position)
+  }
   if (!isDisputed(id)) updateHold(tables, id, 'disputed', isDisputed, position.index)
   return store(tables, tables.payments.get(id), before)
 }

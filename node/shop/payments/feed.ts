@@ -159,7 +159,7 @@ class Feed {
       asked += 1
       try {
         await this.#reconciler.handle(notice)
-        if (notice.kind !== 'session' && notice.version !== undefined)
+        if ('version' in notice || 'status' in notice)
           looksMs.set(key, dueMs === undefined ? nowMs + secondLookMs : Infinity)
       } catch (error) {
         // A notice that fails must not block those behind it. The next pass finds it again, unless the

@@ -35,7 +35,7 @@ export type GatewayResponse = { readonly status: number; readonly text: string; 
 export type GatewayHost = {
   /** The trimmed contents of the definition's `secretFiles`, by the same names. */
   readonly secrets: { readonly [name: string]: string }
-  /** The shop's ISO 4217 code, and the decimal places of its minor unit. */
+  /** The shop's ISO 4217 code, and the decimal places of its minor unit, which may be fewer than ISO's. */
   readonly currency: { readonly code: string; readonly digits: number }
   /** The URL whose requests `readWebhook` gets. Null if the shop has no public HTTPS URL. */
   readonly webhookUrl: string | null
@@ -49,8 +49,8 @@ export type GatewayHost = {
   /** Creates the error to throw. Staff see the message, without the secrets. Any other error is a defect. */
   readonly error: (failure: GatewayFailure, message: string) => Error
   /**
-   * Formats an amount, such as 1250 as `12.50`. `digits` defaults to the currency's. Returns null if they
-   * can't express the amount.
+   * Formats an amount, such as 1250 as `12.50`. `digits` defaults to those of ISO 4217, so 4990 in a shop
+   * with whole HUF is `4990.00`. Returns null if they can't express the amount.
    */
   readonly toDecimal: (amount: number, digits?: number) => string | null
   /** Parses an amount, such as `12.50` as 1250. A fraction of the minor unit is rounded up. */
@@ -154,7 +154,8 @@ export type GatewayDispute = {
   /**
    * `refunded`: the merchant has agreed to a refund, which `listRefunds` has. `unclear`: the gateway can't
    * tell what has happened to the money. Souk then holds the order, books nothing, and asks again. Report a
-   * movement that nothing explains in the same way, under an id of its own, until something does.
+   * movement that nothing explains in the same way, under an id that starts with `unclear-`, until
+   * something does.
    */
   readonly status: 'open' | 'lost' | 'won' | 'refunded' | 'unclear'
   readonly reason: string
@@ -181,12 +182,25 @@ export type GatewayNotice =
   | {
       readonly kind: 'payment'
       readonly payment: string
-      readonly change?: { readonly id: string; readonly status: GatewayRefund['status'] }
+      readonly change?: {
+        readonly id: string
+        readonly status: GatewayRefund['status'] | GatewayDispute['status']
+      }
       /** Tells this notice from an earlier one in a list, such as by the id of its event. */
       readonly version?: string
     }
-  /** It holds the order even if the dispute can't be read, so it must not come from an unverified webhook. */
-  | { readonly kind: 'dispute'; readonly id: string; readonly payment: string; readonly version?: string }
+  | DisputeNotice
+
+/**
+ * It holds the order even if the dispute can't be read, so it must not come from an unverified webhook. Its
+ * state counts only if `listDisputes` lacks the dispute, and only advances: `open`, `lost`, `won`.
+ */
+type DisputeNotice = Partial<Pick<GatewayDispute, 'amount' | 'status' | 'reason' | 'reversals'>> & {
+  readonly kind: 'dispute'
+  readonly id: string
+  readonly payment: string
+  readonly version?: string
+}
 
 /** A page of at most 1,000 notices. */
 export type NoticePage = {

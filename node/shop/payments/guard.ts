@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { Clock } from '../../util/clock.ts'
-import type { Currency } from '../../util/currencies.ts'
+import { findIsoCurrency, type Currency } from '../../util/currencies.ts'
 import type { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
@@ -120,7 +120,7 @@ function createSchemas(redact: (message: string) => string) {
   const notice = z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('session'), id, shop: hint, order: hint }),
     z.object({ kind: z.literal('payment'), payment: id, change, version: hint }),
-    z.object({ kind: z.literal('dispute'), id, payment: id, version: hint }),
+    dispute.partial().extend({ kind: z.literal('dispute'), id, payment: id, version: hint }),
   ])
   return {
     session,
@@ -165,6 +165,7 @@ export class GuardedGateway {
     canVerify: false,
     canExpire: false,
     needsCapture: false,
+    listsDisputes: false,
     listsNotices: false,
     listsChanges: false,
   }
@@ -190,6 +191,7 @@ export class GuardedGateway {
         canVerify: gateway.verify !== undefined,
         canExpire: gateway.expireSession !== undefined,
         needsCapture: gateway.captureSession !== undefined,
+        listsDisputes: gateway.listDisputes !== undefined,
         listsNotices: gateway.listNotices !== undefined,
         listsChanges: gateway.listChanges !== undefined,
       }
@@ -201,13 +203,14 @@ export class GuardedGateway {
 
   #createHost(port: GatewayPort, nowMs: () => number): GatewayHost {
     const { code, digits } = this.currency
+    const isoDigits = Math.max(digits, findIsoCurrency(code)?.digits ?? 0)
     return {
       secrets: { ...this.secrets },
       currency: { code, digits },
       webhookUrl: port.webhookUrl,
       nowMs,
       error: (failure, message) => gatewayError(failure, this.#redact(message)),
-      toDecimal: (amount, wanted = digits) => toDecimal(amount, digits, wanted),
+      toDecimal: (amount, wanted = isoDigits) => toDecimal(amount, digits, wanted),
       fromDecimal: (decimal) => fromDecimal(decimal, digits),
       fetch: async (url, request = {}) => {
         const response = await port.fetch(url, request).catch((error: unknown) => {

@@ -203,6 +203,11 @@ export function isReversal({ disputes }: Pick<PaymentRecord, 'disputes'>, id: st
   return disputes.some(({ reversals }) => reversals?.includes(id) === true)
 }
 
+/** Returns the report with which the shop itself ends a refund. */
+export function toFailure({ id, token, amount }: Refund, failure: string): RefundReport {
+  return { id, token, amount, status: 'failed', failure }
+}
+
 /** Returns whether a refund awaits its outcome. */
 export function isPending({ status }: Refund): boolean {
   return status === 'requested' || status === 'pending'

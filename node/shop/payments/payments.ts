@@ -38,12 +38,12 @@ const statusTimeoutMs = 300
 const verifyIntervalMs = 1_000
 
 /**
- * Returns whether a visitor can go on with a session. Its page may show the address, which one who has no
- * recipient must not see. And the payment of one who has should not lack it.
+ * Returns whether a visitor can go on with a session. Its page and its return URLs may lead to the address,
+ * which one who has no recipient must not see. And the payment of one who has should not lack it.
  */
 function isReusable(session: Session, { recipient }: CheckoutPage, gateway: string): boolean {
-  const hasAddress = session.addressIndex !== undefined
-  return session.gateway === gateway && (session.isAddressRefused ?? hasAddress === (recipient !== null))
+  const hasAddress = session.addressIndex !== undefined || session.isAddressRefused === true
+  return session.gateway === gateway && hasAddress === (recipient !== null)
 }
 
 /** Takes payments through this node's gateways. */
@@ -158,7 +158,7 @@ export class GatewayService {
    * another gateway first. Returns null if nothing is due, or a payment is under way that does not wait
    * for the shopper.
    * @throws `overloaded` or `conflict` with `failure` if the gateway fails; `conflict` after the deadline;
-   * `not-found`, `no-primary`
+   * `forbidden` if the visitor may not see its voucher; `not-found`, `no-primary`
    */
   async startCheckout(id: OrderId, page: CheckoutPage, gateway: string): Promise<string | null> {
     const reconciler = this.#require(gateway)
@@ -170,11 +170,12 @@ export class GatewayService {
       const current = state.record.sessions.findLast(isCurrent)
       if (current === undefined && state.isOverdue)
         throw new SoukError('conflict', 'the time to pay has passed')
-      if (current !== undefined && current.id === checked?.id) return null
+      if (current !== undefined && current.id === checked?.id && current.turn === checked.turn) return null
       checked = current
       const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
-      // A voucher can show its payer's address, and can't be replaced by a session without one.
-      if (owner !== undefined && current?.addressIndex !== undefined && page.recipient === null) return null
+      // A voucher can show the name, the address and the tax number that its payer has typed.
+      if (owner !== undefined && page.isPublic === true)
+        throw new SoukError('forbidden', 'only the customer may see the payment instructions')
       if (current !== undefined && owner === undefined && !isReusable(current, page, gateway)) {
         await this.#leave(state, current)
         continue

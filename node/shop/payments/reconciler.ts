@@ -1,5 +1,5 @@
 import { parseInstant } from '../../core/log/outcome.ts'
-import { dayMs } from '../../util/durations.ts'
+import { dayMs, minuteMs } from '../../util/durations.ts'
 import { omitUndefined, orderIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { overloaded } from '../../util/timing.ts'
@@ -17,7 +17,7 @@ import {
   recordUnmatched,
   sendRefund,
 } from './commands.ts'
-import { mergeDisputes } from './disputes.ts'
+import { addUnshown, mergeDisputes, type NamedDispute } from './disputes.ts'
 import type { GatewayPayment, NewSession } from './gateway.ts'
 import { toKey, type Notice, type RemoteSession } from './guard.ts'
 import { orderStateQuery, type OrderState } from './messages.ts'
@@ -27,6 +27,7 @@ import {
   isLater,
   isPending,
   listUnsettled,
+  toFailure,
   type Dispute,
   type PaymentRecord,
   type Refund,
@@ -44,6 +45,8 @@ export type CheckoutPage = Pick<
 > & {
   /** That of the order from which `recipient` was taken. */
   readonly addressChangeIndex?: number | undefined
+  /** The visitor may only see the order's public view, as after a lookup. */
+  readonly isPublic?: boolean
 }
 
 type SessionState = Omit<RemoteSession, 'shop' | 'order'> & Pick<Session, 'addressIndex' | 'isAddressRefused'>
@@ -52,10 +55,8 @@ type SessionState = Omit<RemoteSession, 'shop' | 'order'> & Pick<Session, 'addre
 export const sessionLifetimeMs = dayMs
 /** The most times in a row that the provider is asked about disputes which keep changing. */
 const looksMax = 5
-
-function toFailure({ id, token, amount }: Refund, failure: string): RefundReport {
-  return { id, token, amount, status: 'failed', failure }
-}
+/** How long a refund waits for a provider that fails to list disputes. */
+const disputesWaitMs = 2 * minuteMs
 
 function toExpired({ id, amount, payment }: Session): SessionState {
   return { id, amount, payment, status: 'expired', url: null }
@@ -135,15 +136,17 @@ export class Reconciler {
     const state = await this.#read({ gateway: this.client.id, payment: notice.payment })
     if (state === null || !isNews(state.record, notice)) return
     const session = findSession(state.record, notice.payment)!
-    if (!this.#isFromTestMode(session))
-      await this.#pullAll(state, session, notice.kind === 'dispute' ? notice.id : undefined)
+    if (notice.kind !== 'dispute') return void (await this.#pullAll(state, session))
+    const { id, payment, amount = session.amount, status, reason, reversals } = notice
+    const named = { id, payment, amount, ...omitUndefined({ status, reason, reversals }) }
+    await this.#pullAll(state, session, named)
   }
 
   /** Asks about the refunds of a payment, which takes fewer requests than asking about all of it. */
   async checkRefunds(payment: string): Promise<void> {
     const state = await this.#read({ gateway: this.client.id, payment })
     const session = state && findSession(state.record, payment)
-    if (session && !this.#isFromTestMode(session)) await this.#pullRefunds(state, session)
+    if (session) await this.#pullRefunds(state, session)
   }
 
   async #handleSession({ id, shop = this.shopId, order: hint }: Extract<Notice, { kind: 'session' }>) {
@@ -174,7 +177,7 @@ export class Reconciler {
   /** Creates a session for what is due. Returns its URL if the log has accepted it. */
   async openSession(
     state: OrderState,
-    { addressChangeIndex = 0, ...page }: CheckoutPage,
+    { addressChangeIndex = 0, isPublic: _isPublic, ...page }: CheckoutPage,
   ): Promise<string | null> {
     const { order, record } = state
     const payBy = getDeadline(order)
@@ -202,7 +205,9 @@ export class Reconciler {
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
-    if (remote.status === 'processing' && remote.turn === 'shopper') return remote.url
+    // The caller decides who may see a voucher, so it must have known of it.
+    if (remote.status === 'processing' && remote.turn === 'shopper')
+      return session.turn === 'shopper' ? remote.url : null
     return isKept && !isLeft && remote.status === 'open' ? remote.url : null
   }
 
@@ -276,13 +281,9 @@ export class Reconciler {
       const failures = pending.map((refund) => toFailure(refund, 'the payment was made in test mode'))
       return await this.#recordRefunds(state, payment, failures)
     }
-    // A refund need not wait for the list of disputes if the primary asks for that anyway.
-    const needsDisputes = pending.length === 0 || this.client.gateway.traits.listsAllChanges
     // A provider forgets an idempotency key. The tokens of the existing refunds prevent a second one after
     // that.
-    const existing = await (needsDisputes && !session.hasListedRefunds
-      ? this.#pullAll(state, session)
-      : this.#pullRefunds(state, session))
+    const existing = await this.#pullBeforeRefunds(state, session, pending)
     for (const { id, amount, isSent, token } of pending) {
       const isMade = id !== null || existing.some((one) => one.token === token)
       if (isMade || isInReview(state.order) || !log.isExclusivePrimary()) continue
@@ -298,13 +299,29 @@ export class Reconciler {
     }
   }
 
-  async #listRefunds(payment: GatewayPayment): Promise<RefundReport[]> {
+  /** Records a payment's refunds, and returns them. Before money is sent, a dispute may still stop it. */
+  async #pullBeforeRefunds(state: OrderState, session: Session, pending: Refund[]): Promise<RefundReport[]> {
+    // A dispute's only event may have come before the payment was recorded.
+    const isRequired = pending.length === 0 || this.client.gateway.traits.listsAllChanges
+    if (isRequired && !session.hasListedRefunds) return await this.#pullAll(state, session)
+    const isQueued = pending.some(({ status, isSent }) => status === 'requested' && isSent !== true)
+    try {
+      if (isQueued && !isInReview(state.order)) return await this.#pullAll(state, session)
+    } catch (error) {
+      const waitedMs = this.#context.clusterTime.nowMs() - state.record.changedMs
+      if (getFailure(error) === null || waitedMs < disputesWaitMs) throw error
+    }
+    return await this.#pullRefunds(state, session)
+  }
+
+  async #listRefunds(session: Session, payment: GatewayPayment): Promise<RefundReport[]> {
+    if (this.#isFromTestMode(session)) return []
     return await this.client.request('refunds', (gateway) => gateway.listRefunds(payment))
   }
 
   /** Records a payment's refunds, and returns them. */
   async #pullRefunds(state: OrderState, session: Session): Promise<RefundReport[]> {
-    const refunds = await this.#listRefunds(toGatewayPayment(state.record, session))
+    const refunds = await this.#listRefunds(session, toGatewayPayment(state.record, session))
     await this.#recordRefunds(state, session.payment!, refunds)
     return refunds
   }
@@ -313,18 +330,19 @@ export class Reconciler {
    * Records a payment's disputes and refunds, and returns the refunds. A dispute can return to any status, so
    * only a look that follows a report shows that the report was not late.
    */
-  async #pullAll(first: OrderState, session: Session, named?: string): Promise<RefundReport[]> {
+  async #pullAll(first: OrderState, session: Session, named?: NamedDispute): Promise<RefundReport[]> {
     let state = first
     for (let count = 0; count < looksMax; count += 1) {
       const { record } = state
       const { order, revision = 0 } = record
-      const payment = toGatewayPayment(record, session, named)
-      const disputes = await this.#listDisputes(record, payment)
-      const isKnown = [...record.disputes, ...disputes].some(({ id }) => id === named)
-      // The order must not ship just because the provider does not show the dispute yet, or not to this key.
-      if (named !== undefined && !isKnown)
-        disputes.push({ id: named, payment: payment.id, amount: session.amount, status: 'open', reason: '' })
-      const refunds = await this.#listRefunds(payment)
+      const payment = toGatewayPayment(record, session, named?.id)
+      const recorded = record.disputes.filter((one) => one.payment === payment.id)
+      // A gateway without a list has only its notices, so what those have said stands.
+      const shown = this.client.gateway.traits.listsDisputes
+        ? await this.#listDisputes(session, payment)
+        : recorded.filter(({ id }) => id !== named?.id)
+      const disputes = addUnshown(shown, recorded, named)
+      const refunds = await this.#listRefunds(session, payment)
       const body = { order, payment: payment.id, disputes, refunds, revision }
       if (mergeDisputes(record, body) === null) {
         await this.#recordRefunds(state, payment.id, refunds)
@@ -336,13 +354,15 @@ export class Reconciler {
     throw overloaded('the order keeps changing')
   }
 
-  async #listDisputes({ disputes }: PaymentRecord, payment: GatewayPayment): Promise<Dispute[]> {
+  /** Returns null if this key can't read them. */
+  async #listDisputes(session: Session, payment: GatewayPayment): Promise<Dispute[] | null> {
+    if (this.#isFromTestMode(session)) return null
     try {
       return await this.client.request('disputes', (gateway) => gateway.listDisputes(payment))
     } catch (error) {
       // A key without this permission is a trouble, and must not stop refunds.
       if (getFailure(error) !== 'forbidden') throw error
-      return disputes.filter((one) => one.payment === payment.id)
+      return null
     }
   }
 

@@ -2,7 +2,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { WayToPay } from '../../../../node/shop/orders/payment-methods.ts'
 import { defineService, type AppContext, type Services } from '../../../core/context.ts'
 import { defineSlot } from '../../../core/slots.ts'
-import { getOrderLinks } from '../order-links.ts'
+import { getOrderLinks, type LinkedOrder } from '../order-links.ts'
 
 /** Takes online payments on a page of its own, and sends the shopper back to `OrderLinks.returnUrls`. */
 export interface PaymentProvider {
@@ -48,12 +48,13 @@ export function listOfferedProviders(shop: AppContext, amount?: number): Payment
 /**
  * Returns the URL at which to pay for an order. Without a provider, the shopper chooses among several there.
  */
-export function createPaymentLink(shop: AppContext, order: OrderRecord, provider?: PaymentProvider): string {
+export function createPaymentLink(shop: AppContext, order: LinkedOrder, provider?: PaymentProvider): string {
   const all = getPaymentProviders(shop)
   const direct = all.length === 1 ? all[0]!.link?.(order) : undefined
   const choice = provider === undefined || all.length === 1 ? '' : `&gateway=${provider.id}`
   // Only a link for somebody who sees the address may reveal it. The order of a lookup has no contact.
-  const token = getOrderLinks(shop).sign('payment', { ...order, sharesAddress: order.contact && true })
+  const sharesAddress = order.contact === undefined ? order.linkSharesAddress : true
+  const token = getOrderLinks(shop).sign('payment', { ...order, sharesAddress })
   return direct ?? `${shop.shopUrl}/orders/${order.id}/pay?token=${token}${choice}`
 }
 

@@ -8,7 +8,7 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
-import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
+import { isCurrentLink, isLinkable, type LinkedOrder, type LinkScope, getOrderLinks } from '../order-links.ts'
 import { toPublicOrder } from '../public-order.ts'
 import { pathOrder } from '../schemas.ts'
 
@@ -43,7 +43,10 @@ export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAc
   const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
   if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
-  const order = scope === 'order' ? found.order : toPublicOrder(found.order)
+  const order: LinkedOrder =
+    scope === 'order'
+      ? found.order
+      : { ...toPublicOrder(found.order), linkSharesAddress: claims.sharesAddress }
   const sharesAddress = scope === 'order' || claims.sharesAddress === true
   return { found: { ...found, order }, link: { scope, id: link.id, sharesAddress } }
 }

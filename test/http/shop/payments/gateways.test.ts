@@ -176,6 +176,34 @@ test('PayPal gets the address, but not by a lookup, and staff who change it are 
   expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('was changed after the payment')
 })
 
+test('in another browser, the address outlasts the choice of a provider and a return from it', async () => {
+  const { app, paypal, order, read } = await start()
+  const { id } = await order('online:stripe')
+  const choosePayPal = async (page: string) => {
+    const [link] = /\/orders\/[^"]+gateway=paypal/.exec((await followLink(app, page)).text)!
+    const { headers } = await followLink(app, new URL(link.replace('&amp;', '&'), page).href)
+    return paypal.account.getOrder(headers.get('refresh')!)
+  }
+  const first = await choosePayPal(String((await read(`orders/${id}`))['paymentUrl']))
+  expect(first.unit.shipping).toBeDefined()
+  expect(await choosePayPal(first.urls.cancel_url)).toBe(first)
+})
+
+test('a lookup leads to no voucher, also not by a return from the provider', async () => {
+  const { app, stripe, order, read } = await start()
+  const { id } = await order('online:paypal')
+  const { number, paymentUrl } = await read(`orders/${id}`)
+  const follow = (text: string) =>
+    followLink(app, `${/\/orders\/\w+\/pay\?token=[\w.-]+/.exec(text)![0]}&gateway=stripe`)
+  const lookup = await new Shopper(app).post('/find-order', { number: String(number), email: ada.email })
+  await follow(lookup.text)
+  const session = stripe.account.sessions[0]!
+  stripe.account.pay(session.id, 'voucher')
+  for (const { text } of [lookup, await followLink(app, session.cancel_url!)])
+    expect((await follow(text)).text).toContain('open the link in your order confirmation')
+  expect((await follow(String(paymentUrl))).headers.get('refresh')).toContain('/voucher/')
+})
+
 test('staff see why a payment is pending, and the dashboard lists it when it is their turn', async () => {
   const { app, paypal, order } = await start()
   const { account } = paypal

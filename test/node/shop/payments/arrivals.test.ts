@@ -24,6 +24,7 @@ const stories: { story: (keyof typeof steps)[]; refund: number; chargeback: numb
   { story: ['open', 'lose'], refund: 0, chargeback: 2_000 },
   { story: ['lose', 'win'], refund: 0, chargeback: 0 },
   { story: ['agree'], refund: 600, chargeback: 0 },
+  { story: ['agree', 'lose the rest'], refund: 600, chargeback: 1_400 },
   { story: ['win', 'refund'], refund: 600, chargeback: 0 },
   { story: ['win', 'open', 'lose'], refund: 0, chargeback: 2_000 },
   { story: ['refund', 'open', 'lose the rest'], refund: 600, chargeback: 1_400 },

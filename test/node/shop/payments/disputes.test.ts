@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { recordDisputes } from '../../../../node/shop/payments/commands.ts'
+import { recordDisputes, recordRefunds } from '../../../../node/shop/payments/commands.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
 import { problem, signEvent } from '../../../fixtures/paypal/account.ts'
 import type { Dispute } from '../../../fixtures/paypal/disputes.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { expectKinds } from '../../../fixtures/troubles.ts'
-import { GatewayShop } from './gateway-shop.ts'
+import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 async function startAtPayPal() {
@@ -43,6 +43,7 @@ test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: nu
   { steps: ['open', 'payout'], refunded: 0, credited: 0 },
   { steps: ['open', 'refund', 'win'], refunded: 2_000, credited: 2_000 },
   { steps: ['accept', 'open', 'win'], refunded: 2_000, credited: 2_000 },
+  { steps: ['lose', 'win', 'accept'], refunded: 0, credited: 0 },
   { steps: ['accept', 'lose'], refunded: 4_000, credited: 2_000 },
 ])('money that PayPal returns counts once: $steps', async ({ steps, listsReversals = true, ...ledger }) => {
   const { shop, account, url } = await startAtPayPal()
@@ -154,7 +155,7 @@ test.for([
   account.dispute(url, 'BUYER')
   const dispute = account.disputes.pop()!
   const events = account.events.splice(0)
-  account.getOrder(url).others.length = 0
+  Object.assign(account.getOrder(url), { others: [], chargedBack: 0 })
   if (named === 'nothing') delete dispute.refund_details.transactions
   if (kind === 'reversal') account.reverse(url)
   else account.refundInDashboard(url, 2_000)
@@ -168,9 +169,10 @@ test.for([
 })
 
 test.for([
-  ['BUYER', { refunded: 600, credited: 0, balance: 600 }],
-  ['OFFER', { credited: 600, balance: 0 }],
-] as const)('a loss that an older version has booked counts once: %s', async ([outcome, ledger]) => {
+  ['BUYER', 'lost', { refunded: 600, credited: 0, balance: 600 }],
+  ['OFFER', 'refunded', { credited: 600, balance: 0 }],
+  ['ACCEPTED', 'unclear', { refunded: 600, balance: 600 }],
+] as const)('a restored loss of an older version counts once: %s', async ([outcome, status, ledger]) => {
   const { shop, account, url } = await startAtPayPal()
   account.dispute(url, outcome, 600)
   const { dispute_id: id, refund_details: details } = account.disputes[0]!
@@ -179,8 +181,67 @@ test.for([
   const disputes = [{ id, payment, amount: 600, status: 'lost' as const, reason: '', reversals }]
   await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, { order: shop.id, disputes }))
   expect(getLedger(shop.order).balance).toBe(600)
+  if (status === 'unclear') {
+    Object.assign(account.disputes[0]!, { fund_movements: [], refund_details: {} })
+    delete account.disputes[0]!.dispute_outcome!.amount_refunded
+  }
+  await shop.restore(await shop.backUp())
   await shop.deliverAll('paypal')
   expect(getLedger(shop.order)).toMatchObject(ledger)
+  expect(listStatuses(shop)).toEqual([status])
+})
+
+test('staff can void the credit of a hold that an older version has booked as a refund', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url)
+  const { capture, others } = account.getOrder(url)
+  const hold = { id: others[0]!.id, token: null, amount: 1_881, status: 'pending', failure: null } as const
+  const body = { order: shop.id, payment: capture!.id, refunds: [hold] }
+  await shop.cluster.run(shop.node.parts.log.submit(recordRefunds, body))
+  account.dispute(url, 'SELLER')
+  await shop.deliverAll('paypal')
+  await shop.change({ to: 'voided', entry: shop.order.history.findIndex(({ credit }) => credit) })
+  expect(getLedger(shop.order)).toMatchObject({ status: 'paid', credited: 0, balance: 0 })
+})
+
+test.for(gatewayIds)('no refund follows a chargeback at %s that staff have not seen', async (gateway) => {
+  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  const provider = shop.providers[gateway]
+  provider.chargeBack(await shop.payAt(gateway), 600)
+  await shop.refund('a', { amount: 600 })
+  await shop.settle()
+  expect(provider.readBooks().refunds).toEqual([])
+  expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: 600, refunding: 0, balance: 0 })
+})
+
+test('an agreed refund takes the place of a queued one, and staff who know of it can send more', async () => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url, 'OFFER', 600)
+  for (const refunded of [600, 1_200]) {
+    await shop.refund(`to ${refunded}`, { amount: 600 })
+    await shop.settle()
+    expect(getLedger(shop.order)).toMatchObject({ refunded, credited: refunded, balance: 0 })
+    expect(shop.order.holds).toBeUndefined()
+  }
+})
+
+test.for([
+  { status: 403, wasRead: false },
+  { status: 404, wasRead: true },
+] as const)('a dispute that gets $status bars refunds until staff end its hold', async (given) => {
+  const { shop, account, url } = await startAtPayPal()
+  account.dispute(url)
+  account.disputes[0]!.dispute_channel = 'EXTERNAL'
+  if (given.wasRead) await shop.deliverAll('paypal')
+  account.intercept = (request) => (request.url.href.includes('PP-D') ? problem(given.status) : undefined)
+  account.dispute(url, 'SELLER')
+  await shop.deliverAll('paypal')
+  await expect(shop.refund('a')).rejects.toThrow('send no money')
+  await shop.cluster.run(shop.node.api.orders.releaseHold(shop.id, 'disputed'))
+  await shop.refund('a')
+  await shop.settle()
+  expect(shop.order.status).toBe('refunded')
+  expect((await shop.status()).backlog).toMatchObject({ openDisputes: [], unclearPayments: [] })
 })
 
 test('a reopened dispute holds its order again, and an older read does not close it', async () => {

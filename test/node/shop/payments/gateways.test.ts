@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
-import type { GatewayHost, PaymentGateway } from '../../../../node/shop/payments/gateway.ts'
+import type { GatewayHost, GatewayNotice, PaymentGateway } from '../../../../node/shop/payments/gateway.ts'
 import { findDefinitionProblem } from '../../../../node/shop/payments/guard.ts'
 import type { GatewayPort } from '../../../../node/shop/payments/port.ts'
 import { openGateway } from '../../../fixtures/gateways.ts'
@@ -160,4 +160,28 @@ test('a pending refund can be withdrawn only once no node has its gateway', asyn
   expect((await shop.status()).backlog?.pendingRefunds).toMatchObject([{ provider: 'PayPal', amount: 300 }])
   await withdraw()
   expect(getLedger(shop.order)).toMatchObject({ refunding: 0, balance: -300 })
+})
+
+test.for([undefined, async () => []])('a notice has the state of an unlisted dispute (%#)', async (list) => {
+  const shop = new GatewayShop()
+  let notices: GatewayNotice[] = []
+  shop.others = [alter(shop.mollie.port, () => ({ listDisputes: list, readWebhook: async () => notices }))]
+  await shop.start({ hasOwnVoters: false })
+  await shop.payAt('mollie')
+  const payment = shop.order.history.at(-1)!.reference!
+  const balances = []
+  for (const status of ['open', 'lost', 'open', 'won', 'lost'] as const) {
+    notices = [{ kind: 'dispute', id: 'd1', payment, amount: 600, status, reason: 'fraud' }]
+    await shop.deliverAll('mollie')
+    balances.push(getLedger(shop.order).balance)
+  }
+  expect(balances).toEqual([0, 600, 600, 0, 0])
+  expect(shop.order.holds).toBeUndefined()
+})
+
+test('a shop with whole HUF sends the two decimal places of ISO 4217 by default', async () => {
+  const { account, port } = connectMollie()
+  const session = { ...page, shop: 's', order: 'o', amount: 4_990, payByMs: null }
+  await openGateway(port, 'HUF').createSession(session, 'key')
+  expect(account.payments).toMatchObject([{ amount: { value: '4990.00' } }])
 })

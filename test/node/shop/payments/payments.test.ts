@@ -10,6 +10,7 @@ import {
 } from '../../../../node/process/payment-gateways/stripe-amounts.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
+import { recipient } from '../../../fixtures/gateways.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { toWebhook } from '../../../fixtures/stripe/connection.ts'
 import { StripeShop, page } from './stripe-shop.ts'
@@ -37,16 +38,14 @@ test('an error that Stripe stores under the key or an address that it rejects st
   expect(shop.account.sessions).toMatchObject([{ status: 'open', customer_email: null }])
 })
 
-test('a visitor who may not see the address gets no voucher that may show it', async () => {
-  const shop = await new StripeShop().start()
-  const place = { postalCode: '1100-048', city: 'Lisboa', region: '', country: 'PT' }
-  const address = { name: 'Ada', line1: 'Rua Augusta 1', line2: '', ...place }
-  const open = (recipient: typeof address | null) =>
-    shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, recipient }, 'stripe'))
-  shop.account.pay((await open(address))!, 'voucher')
-  expect(await open(null)).toBeNull()
-  expect(await open(address)).toContain('/voucher/')
-  expect(await open(null)).toBeNull()
+test.for([recipient, null])('a lookup gets no voucher, which may name its payer (%#)', async (shipTo) => {
+  const shop = await new StripeShop().start({ hasOwnVoters: false })
+  const open = (more: object) =>
+    shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, ...more }, 'stripe'))
+  shop.account.pay((await open({ recipient: shipTo }))!, 'voucher')
+  for (const _ of ['unrecorded', 'recorded'])
+    await expect(open({ isPublic: true })).rejects.toMatchObject({ code: 'forbidden' })
+  expect(await open({ recipient: shipTo })).toContain('/voucher/')
 })
 
 test('the next primary finds a payment without a webhook, and late webhooks change nothing', async () => {

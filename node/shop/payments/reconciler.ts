@@ -77,6 +77,12 @@ export function isNews({ refunds }: PaymentRecord, notice: Exclude<Notice, { kin
   return refunds.every(({ id, status }) => id !== change?.id || isLater(change.status, status))
 }
 
+function findNamedDispute(notice: Notice, session: Session): NamedDispute | undefined {
+  if (notice.kind !== 'dispute') return undefined
+  const { id, payment, amount = session.amount, status, reason, reversals } = notice
+  return { id, payment, amount, ...omitUndefined({ status, reason, reversals }) }
+}
+
 /** Describes a payment to its gateway. `named` is a dispute that a notice names. */
 function toGatewayPayment(record: PaymentRecord, session: Session, named?: string): GatewayPayment {
   const id = session.payment!
@@ -136,10 +142,7 @@ export class Reconciler {
     const state = await this.#read({ gateway: this.client.id, payment: notice.payment })
     if (state === null || !isNews(state.record, notice)) return
     const session = findSession(state.record, notice.payment)!
-    if (notice.kind !== 'dispute') return void (await this.#pullAll(state, session))
-    const { id, payment, amount = session.amount, status, reason, reversals } = notice
-    const named = { id, payment, amount, ...omitUndefined({ status, reason, reversals }) }
-    await this.#pullAll(state, session, named)
+    await this.#pullAll(state, session, findNamedDispute(notice, session))
   }
 
   /** Asks about the refunds of a payment, which takes fewer requests than asking about all of it. */

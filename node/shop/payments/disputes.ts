@@ -52,7 +52,7 @@ export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?
   const isUnexplained = ({ id }: Dispute): boolean => id.startsWith(unexplainedPrefix)
   const shown = listed ?? recorded.filter(isUnexplained)
   const toUnclear = (dispute: NamedDispute): Dispute => {
-    return { ...dispute, status: 'unclear', reason: `can’t read dispute ${dispute.id}` }
+    return { ...dispute, status: 'unclear', reason: dispute.id }
   }
   const unresolved = recorded.filter((one) => isUnresolved(one) && !isUnexplained(one))
   const others = new Map(unresolved.map((dispute) => [dispute.id, toUnclear(dispute)]))

@@ -1,25 +1,48 @@
 /**
- * Sends one e-mail when a sold-out variant is available again, and then deletes the request. Staff see who is
- * waiting under Customers → Back in stock. The guide is docs/extending/shoppers.md.
+ * Sends one e-mail when a sold-out variant is available again, and then deletes the request. Shoppers confirm
+ * their address by a link, unless their account has verified it. Staff see who is waiting under Customers →
+ * Back in stock. The guide is docs/extending/shoppers.md.
  */
 
 import { hash } from 'node:crypto'
-import type { Extension, Fields, Handler, Records, Souk, Text } from 'souk/extension'
+import type {
+  Extension,
+  Fields,
+  Handler,
+  Records,
+  Shop,
+  Souk,
+  Text,
+  UrlParts,
+  WritableShop,
+} from 'souk/extension'
 
 const requestsMax = 10_000
 /** So that a flood for one product does not close the list for the others. */
 const requestsPerProductMax = 2_000
 const lifetimeMs = 180 * 86_400_000
+const linkLifetimeMs = 7 * 86_400_000
+const emailSizeBytesMax = 256
 const batchLength = 50
 
 const texts = {
   ask: { en: 'Email me when it’s back', de: 'Benachrichtigen, sobald verfügbar' },
   promise: {
-    en: 'We use your address only for this one email.',
-    de: 'Wir verwenden Ihre Adresse nur für diese eine E-Mail.',
+    en: 'We use your address only for this request.',
+    de: 'Wir verwenden Ihre Adresse nur für diese Anfrage.',
   },
+  sent: {
+    en: 'Almost done: open the link that we have emailed you.',
+    de: 'Fast geschafft: Öffnen Sie den Link in unserer E-Mail.',
+  },
+  confirmSubject: { en: 'Confirm your request', de: 'Bestätigen Sie Ihre Anfrage' },
+  confirmMail: {
+    en: 'Shall we tell you when {title} is back? If you didn’t ask for that, ignore this email.',
+    de: 'Sollen wir Ihnen schreiben, sobald {title} verfügbar ist? Falls nicht, ignorieren Sie diese E-Mail.',
+  },
+  confirm: { en: 'Confirm', de: 'Bestätigen' },
   done: { en: 'We’ll email you when it’s back.', de: 'Wir schreiben Ihnen, sobald der Artikel da ist.' },
-  invalid: { en: 'Enter a valid email address.', de: 'Geben Sie eine gültige E-Mail-Adresse ein.' },
+  invalid: { en: 'We can’t email this address.', de: 'An diese Adresse können wir nicht schreiben.' },
   full: { en: 'The waiting list is full.', de: 'Die Warteliste ist voll.' },
   subject: { en: 'Back in stock: {title}', de: 'Wieder verfügbar: {title}' },
   mail: {
@@ -39,25 +62,67 @@ const fields = {
 } as const satisfies Fields
 
 type Requests = Records<typeof fields>
+type Item = NonNullable<ReturnType<typeof findItem>>
 type StockEvent = { variant: string; now: { handle: string; available: boolean } | null }
 
 const toPath = (handle: string, variant: string): string =>
   `/back-in-stock/${encodeURIComponent(handle)}/${encodeURIComponent(variant)}`
 
-/** Shows the form, or stores it. The response does not tell whether an address was waiting already. */
+function findItem(shop: Shop, { params }: UrlParts) {
+  const product = shop.product(params['handle']!)
+  const variant = product?.variants.find(({ id }) => id === params['variant'])
+  if (!product || !variant) return null
+  const title = product.variants.length === 1 ? product.title : `${product.title}, ${variant.title}`
+  return { product, variant, title, path: toPath(product.handle, variant.id) }
+}
+
+/** Stores nothing but the e-mail, so a stranger can neither fill the list nor put somebody on it. */
+async function askToConfirm(shop: WritableShop, { variant, title, path }: Item, email: string) {
+  if (Buffer.byteLength(JSON.stringify(email)) > emailSizeBytesMax) return false
+  const href = `${path}?token=${shop.sign(variant.id, email, linkLifetimeMs)}`
+  return await shop.mail({
+    key: `${variant.id} ${shop.today}`,
+    to: email,
+    subject: shop.t(texts.confirmSubject),
+    text: shop.t(texts.confirmMail, { title }),
+    links: [{ label: shop.t(texts.confirm), href }],
+  })
+}
+
+/** Returns false if the list is full. */
+async function store(shop: WritableShop, requests: Requests, item: Item, email: string): Promise<boolean> {
+  const { product, variant, title } = item
+  // The lists are read outside of the write, so that concurrent requests don't conflict.
+  const all = shop.list(requests)
+  const expired = all.filter(({ day }) => Date.parse(day) < Date.parse(shop.today) - lifetimeMs)
+  const waiting = shop.list(requests, { product: product.handle })
+  const isFull = all.length >= requestsMax || waiting.length >= requestsPerProductMax
+  if (isFull && expired.length === 0) return false
+  const id = hash('sha256', `${email} ${variant.id}`).slice(0, 32)
+  const request = { id, email, title, day: shop.today, products: [product.handle], variant: variant.id }
+  await shop.write((batch) => {
+    for (const old of expired.slice(0, batchLength)) batch.delete(requests, old.id)
+    batch.put(requests, request)
+  })
+  return true
+}
+
+/** Shows the form, or takes it. The response does not tell whether an address was waiting already. */
 function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST'): Handler {
   return async (shop, request) => {
-    const product = shop.product(request.params['handle']!)
-    const variant = product?.variants.find(({ id }) => id === request.params['variant'])
-    if (!product || !variant) return null
+    const item = findItem(shop, request)
+    if (item === null) return null
+    const { product, variant, title, path } = item
     if (!variant.isSoldOut) return { redirect: `${product.path}?variant=${variant.id}` }
-    const { handle } = product
-    const title = product.variants.length === 1 ? product.title : `${product.title}, ${variant.title}`
-    const email = (method === 'GET' ? await request.shopper() : await request.form())?.['email'] ?? ''
-    const form = html`<form method="post" action="${toPath(handle, variant.id)}">
+    const input = method === 'GET' ? request.query : await request.form()
+    const shopper = await request.shopper()
+    const confirmed = shop.verify(variant.id, input['token'])
+    const email = (input['email'] ?? confirmed ?? shopper?.email ?? '').trim().toLowerCase()
+    const form = html`<form method="post" action="${path}">
+      <input type="hidden" name="token" value="${input['token']}" />
       <label for="email">${shop.t(fields.email.label)}</label>
       <input id="email" type="email" name="email" value="${email}" autocomplete="email" required />
-      <button>${shop.t(texts.ask)}</button>
+      <button>${shop.t(confirmed === null ? texts.ask : texts.confirm)}</button>
     </form>`
     const page = (status: number, text: Text, content?: typeof form) => ({
       title,
@@ -68,25 +133,11 @@ function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST
         ${content}
       </div>`,
     })
+    // Mail scanners open links, so the link leads to the form too.
     if (method === 'GET') return page(200, texts.promise, form)
-
-    // The lists are read outside of the write, so that concurrent requests don't conflict.
-    const all = shop.list(requests)
-    const expired = all.filter(({ day }) => Date.parse(day) < Date.parse(shop.today) - lifetimeMs)
-    const waiting = shop.list(requests, { product: handle })
-    if (expired.length === 0 && (all.length >= requestsMax || waiting.length >= requestsPerProductMax))
-      return page(409, texts.full)
-    const id = hash('sha256', `${email.trim().toLowerCase()} ${variant.id}`).slice(0, 32)
-    try {
-      await shop.write((batch) => {
-        for (const old of expired.slice(0, batchLength)) batch.delete(requests, old.id)
-        batch.put(requests, { id, email, title, day: shop.today, products: [handle], variant: variant.id })
-      })
-    } catch (error) {
-      if ((error as { code?: string }).code !== 'invalid-request') throw error
-      return page(400, texts.invalid, form)
-    }
-    return page(200, texts.done)
+    if (email === confirmed || (shopper?.isVerified && email === shopper.email))
+      return (await store(shop, requests, item, email)) ? page(200, texts.done) : page(409, texts.full)
+    return (await askToConfirm(shop, item, email)) ? page(200, texts.sent) : page(400, texts.invalid, form)
   }
 }
 

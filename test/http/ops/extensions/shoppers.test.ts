@@ -104,7 +104,7 @@ test('writes for different products neither conflict nor drop each other’s pag
   expect(await visit()).toEqual(['shirt'])
 })
 
-test('the back-in-stock example mails those who wait for the variant once, and forgets them', async () => {
+test('the back-in-stock example mails those who have confirmed once, and forgets them', async () => {
   const extension = await installExport(backInStock)
   const app = await mailingShop({ extensions: [[extension]] })
   const { node } = app
@@ -121,11 +121,22 @@ test('the back-in-stock example mails those who wait for the variant once, and f
   expect(await ask('SHIRT-S', 'ada')).toBe(400)
   for (const address of [email, 'ADA@example.org']) expect(await ask('SHIRT-S', address)).toBe(200)
   await ask('SHIRT-M', 'bob@example.org')
+  const links = (await readMails(app)).map(({ text }) => /\/back-in-stock\/\S+/.exec(text)![0])
+  expect(links).toHaveLength(2)
+  const confirm = async (link: string, changes = {}) => {
+    await shopper.open(link)
+    await shopper.send(link.split('?')[0]!, changes)
+  }
+  await confirm(links[0]!, { email: 'stranger@example.org' })
+  await confirm(`${links[0]!.split('?')[0]}?${links[1]!.split('?')[1]}`, { email: 'bob@example.org' })
+  expect(node.records.list(extension.kinds[0]!)).toEqual([])
+  for (const link of links) await confirm(link)
+  const asked = (await readMails(app)).length
   await setStock(node, 'SHIRT-S', 3)
   await expect
     .poll(() => node.records.list(extension.kinds[0]!))
     .toMatchObject([{ email: 'bob@example.org' }])
-  expect(await readMails(app)).toMatchObject([
+  expect((await readMails(app)).slice(asked)).toMatchObject([
     {
       to: email,
       subject: 'Back in stock: Linen Shirt, S',

@@ -11,7 +11,7 @@ import { adminToken, createTestNode, type TestNode } from '../../fixtures/shop.t
 import { newCluster } from '../../fixtures/simulated-cluster.ts'
 import { readAttachedXml } from '../../http/shop/invoices/documents.ts'
 import { wallStartMs } from '../../sim/machines/scheduler.ts'
-import { extension } from './extension.ts'
+import { extensions } from './extension.ts'
 
 /** A request. Without `token` it is the admin's, or with `login` that account's. */
 export type ApiRequest = {
@@ -88,7 +88,7 @@ export async function openShopAt(
 ) {
   const cluster = newCluster({ nodes: 1, seed, gateways })
   const host = cluster.host('n1')
-  const loaded = [await installExport(extension)]
+  const loaded = await Promise.all(extensions.map((extension) => installExport(extension)))
   const handleEvent: TestNode['app']['handleEvent'] = (...call) => app.app.handleEvent(...call)
   host.ports = { ...host.ports, extensionCode: { loaded, handleEvent } }
   await cluster.runFor(nowMs - wallStartMs)

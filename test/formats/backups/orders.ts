@@ -26,7 +26,12 @@ export async function order(items: Record<string, number>, more: object = {}, as
   const staff = (route: string, json?: object) =>
     call(route.replace(/ |$/, ` admin/orders/${placed['id']}`), json)
   const pay = () => staff('PATCH', { status: 'paid', reference: 'bank' })
-  return { placed, shopper, staff, pay }
+  const edit = async (lines: readonly object[]) => {
+    const path = `admin/orders/${placed['id']}`
+    const etag = (await fetchFrom(shop.app, `/api/${path}`, { token: adminToken })).headers.get('etag')!
+    await call(`PUT ${path}/lines`, { lines }, { headers: { 'if-match': etag } })
+  }
+  return { placed, shopper, staff, pay, edit }
 }
 
 async function deliverStripeEvent(): Promise<void> {
@@ -43,7 +48,7 @@ async function orderOnline(gateway: 'stripe' | 'paypal' = 'stripe') {
 }
 
 /** Orders, and pays at Stripe. */
-export async function payOnline(method?: 'debit') {
+export async function payOnline(method?: 'debit' | 'voucher') {
   const online = await orderOnline()
   const payment = stripe.account.pay(online.session, method)!
   await deliverStripeEvent()
@@ -95,15 +100,10 @@ export async function sell(): Promise<void> {
   await call(`PATCH admin/withdrawals/${newest!['id']}`, { status: 'resolved' })
 
   const edited = await order({ TEA: 1 }, { shippingMethod: 'Pickup' })
-  const path = `admin/orders/${edited.placed['id']}`
-  const etag = (await fetchFrom(shop.app, `/api/${path}`, { token: adminToken })).headers.get('etag')!
-  const edit = {
-    lines: [
-      { line: 0, sku: 'TEA', quantity: 4 },
-      { sku: 'COURSE', quantity: 1 },
-    ],
-  }
-  await call(`PUT ${path}/lines`, edit, { headers: { 'if-match': etag } })
+  await edited.edit([
+    { line: 0, sku: 'TEA', quantity: 4 },
+    { sku: 'COURSE', quantity: 1 },
+  ])
   await edited.staff('POST /payments', { reference: 'too much', amount: usd(9_000) })
   await (await order({ TEA: 1 }, { paymentMethod: 'on-delivery' })).staff('PATCH', { status: 'shipped' })
   const regretted = await order({ TEA: 1 })
@@ -141,6 +141,19 @@ export async function sellWithStripe(): Promise<void> {
     if (reference === 'fails') account.settleRefund(refund, 'failed')
     await deliverStripeEvent()
   }
+  const givenBack = await payOnline()
+  for (const kept of [undefined, 1_000]) {
+    account.dispute(givenBack.payment, 'lost', kept)
+    await deliverStripeEvent()
+  }
+  for (const statuses of [['warning_needs_response'], ['needs_response', 'won', 'under_review']] as const) {
+    const { payment } = await payOnline()
+    for (const status of statuses) {
+      account.dispute(payment, status)
+      await deliverStripeEvent()
+    }
+  }
+  await payOnline('voucher')
   await payOnline('debit')
   await orderOnline()
 }
@@ -166,6 +179,10 @@ export async function sellWithPayPal(): Promise<void> {
   await deliverPayPalEvent()
   account.dispute((await approve()).session)
   await deliverPayPalEvent()
+  for (const outcome of ['SELLER', 'BUYER', 'OFFER'] as const) {
+    account.dispute((await approve()).session, outcome, outcome === 'OFFER' ? 2_000 : undefined)
+    await deliverPayPalEvent()
+  }
   account.reverse((await approve()).session)
   await deliverPayPalEvent()
   await approve('PENDING')
@@ -208,4 +225,25 @@ export async function correctOrders(): Promise<void> {
   }
   await (await order({ TEA: 1 }, { paymentMethod: 'on-delivery' })).staff('POST /confirm')
   await order({ TEA: 1 }, { paymentMethod: 'on-delivery' })
+}
+
+/** Changes an order's address and payment method, exchanges in a chain, and undoes an exchange. */
+export async function changeOrders(): Promise<void> {
+  const moved = await orderOnline()
+  await moved.staff('PUT /contact', { ...buyerContact, email: 'moved@example.org', address: 'Ring 2' })
+  await moved.staff('PUT /payment-method', { paymentMethod: 'on-delivery' })
+
+  const exchange = async (id: unknown, sku: string) => {
+    const path = `admin/orders/${String(id)}`
+    await call(`PATCH ${path}`, { status: 'shipped' })
+    return (await call(`POST ${path}/exchanges`, { returns: one, lines: [{ sku, quantity: 1 }] }))['id']
+  }
+  const first = await order({ LAMP: 1, TEA: 1 }, { discountCode: 'FIVE' })
+  await first.pay()
+  const third = await exchange(await exchange(first.placed['id'], 'SHIRT-S'), 'TEA')
+  await call(`POST admin/orders/${third}/cancel`, { voidsReturn: true })
+
+  const credited = await order({ TEA: 3 })
+  await credited.staff('POST /credits', { reference: 'fewer', lines: one })
+  await credited.pay()
 }

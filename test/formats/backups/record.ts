@@ -76,8 +76,8 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
     for (const part of ['notes', 'stripe', 'gateways']) await get(`orders/${id}/${part}`)
   // A PDF takes long to render, and depends only on its document, so one of each sort suffices.
   const invoices: readonly Json[] = (await get('invoices?limit=100'))['items']!
-  const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure }) =>
-    [kind, buyer?.['country'], buyer?.['vatId'], erasure].join(),
+  const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure, exemption }) =>
+    [kind, buyer?.['country'], buyer?.['vatId'], erasure, exemption?.['reason']].join(),
   )
   for (const [invoice] of sorts.values()) await get(`invoices/${invoice!['number']}/pdf`)
   for (const month of ['2026-01', '2026-02'])
@@ -107,6 +107,9 @@ async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): P
     'open=unresolved',
     'payment=paid',
     'q=licht',
+    'q=mia@example.org',
+    'q=003404341610',
+    'items=current',
     'email=urs@example.org',
   ])
     await get(`orders/export?${filter}`)

@@ -14,7 +14,17 @@ import { Shopper } from '../../fixtures/shopper.ts'
 import { seller, transfer } from '../../http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
 import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
-import { correctOrders, one, order, payOnline, sell, sellWithPayPal, sellWithStripe, usd } from './orders.ts'
+import {
+  changeOrders,
+  correctOrders,
+  one,
+  order,
+  payOnline,
+  sell,
+  sellWithPayPal,
+  sellWithStripe,
+  usd,
+} from './orders.ts'
 
 const erika = { email: 'erika.m@example.org', password }
 const farFuture = '2099-01-01T00:00:00.000Z'
@@ -192,7 +202,7 @@ async function serveAccounts(): Promise<void> {
   const { placed, staff, pay } = await order({ LAMP: 2, TEA: 3, 'SHIRT-S': 1 }, details, as)
   await pay()
   await staff('POST /shipments', { reference: 'a', lines: one, carrier: 'DHL', tracking: '1' })
-  await staff('PUT /shipments/1/tracking', { carrier: 'DHL', tracking: '2' })
+  await staff('PUT /shipments/1/tracking', { carrier: 'DHL', tracking: '0034 0434 1610' })
   await staff('POST /shipments', { reference: 'b', lines: one })
   await staff('POST /shipments/2/cancel')
   await staff('POST /refunds', { reference: 'c', lines: [{ line: 1, quantity: 1 }], restock: true })
@@ -267,11 +277,33 @@ async function replaceAccount(): Promise<void> {
   privateReads.push({ route: 'GET /api/orders', login: claimed })
 }
 
+/** Two members use the extension `club`, and change a variant. The second is then erased. */
+async function serveClub(): Promise<void> {
+  for (const [index, email] of ['mia@example.org', 'max@example.org'].entries()) {
+    const as = index === 0 ? await keepGuest() : { token: (await guest(shop.app)).token }
+    const item = { sku: 'SHIRT-S', quantity: 1, metadata: { 'club.initials': 'M.' } }
+    await call('POST cart/items', item, as)
+    const metadata = { 'club.member': `M-${index}` }
+    const details = { contact: { ...buyerContact, email }, shippingMethod: 'Locker 7', metadata }
+    const { staff, pay, edit } = await order({}, details, as)
+    await pay()
+    await staff('PATCH', { metadata: { 'club.day': '2026-02-14' } })
+    await edit([{ line: 0, sku: 'SHIRT-M', quantity: 1 }])
+    await staff('PATCH', { status: 'shipped' })
+    await call('POST cart/items', item, as)
+    const wish = await fetchFrom(shop.app, '/club/wish', { json: { handle: `wish-${index}`, email } })
+    assert.equal(wish.text, 'true')
+    privateReads.push({ route: 'POST /api/admin/personal-records/search', json: { email } })
+  }
+  await call('POST admin/erasures', { email: 'max@example.org' })
+  privateReads.push({ route: 'POST /club/wishes', token: '' })
+}
+
 async function runJanuary(): Promise<Buffer> {
   await using january = await open(Date.UTC(2026, 0, 28), null)
   for (const step of [setUpCatalog, setUpCheckout, setUpContentAndStaff, serveAccounts, replaceAccount])
     await step()
-  for (const step of [sell, correctOrders, sellWithStripe, sellWithPayPal]) await step()
+  for (const step of [sell, correctOrders, sellWithStripe, sellWithPayPal, changeOrders]) await step()
   const file = await takeBackup(january.app.host)
   // The restore loses this order, and Stripe keeps its payment.
   await payOnline()
@@ -295,6 +327,10 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await order({ LAMP: 1, TEA: 1 }, { discountCode: 'FIVE' })
   await (await order({ LAMP: 1, TEA: 1, 'SHIRT-S': 1 }, { discountCode: 'GIFT' })).pay()
   await runMailingList()
+  await serveClub()
+  // The audit log needs more entries to fill a row of `audit_ranges`.
+  for (let count = 0; count < 50; count += 1)
+    await call('POST admin/redirects', { path: `/old/${count}`, target: '/' })
   await call('DELETE session', undefined, {
     token: String((await call('POST session', erika, { token: '' }))['token']),
   })

@@ -381,6 +381,8 @@ export type Order = {
   readonly id: string
   readonly number: string | null
   readonly status: string
+  /** Such as `2027-01-31T09:30:00.000Z`. */
+  readonly createdAt: string
   /** Like `lines`, it is what edits, returns and other credits have left. */
   readonly total: number
   /** What the customer owes. Below 0, a refund is due. */
@@ -485,7 +487,7 @@ export type QuoteResult = {
   /** Refuses the order, and tells the shopper why. */
   readonly refusal?: Text
 }
-/** A carrier's service, or one of its pickup points. An erasure keeps it, so leave out personal data. */
+/** A carrier's service, or one of its pickup points. Its name and code are erased with the buyer. */
 export type ShippingOption = {
   /** Up to 80 characters. Shoppers choose by it, so it must be unique, and the same in each quote. */
   readonly name: string

@@ -7,6 +7,7 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { toComparableEmail } from '../../../node/util/email.ts'
 import { ignoreNotFound } from '../../../node/util/errors.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
+import { noPrimary } from '../../../node/util/timing.ts'
 import type { AppContext } from '../../core/context.ts'
 import { check } from '../../core/routes/input.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
@@ -34,7 +35,10 @@ const mailSchema = z.strictObject({
  */
 export async function findOrder({ node }: AppContext, given: unknown): Promise<OrderRecord | null> {
   const id = orderIdSchema.safeParse(given).data
-  return id === undefined ? null : ((await node.orders.get(id).catch(ignoreNotFound))?.order ?? null)
+  const found = id === undefined ? null : await node.orders.get(id).catch(ignoreNotFound)
+  // A node that is cut off would grant what a refund has revoked, or let a handler miss a payment.
+  if (found?.stale) throw noPrimary('no quorum confirmed the order')
+  return found?.order ?? null
 }
 
 async function isBuyer(shop: AppContext, to: string, id: string | undefined): Promise<boolean> {

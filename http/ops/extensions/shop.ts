@@ -100,13 +100,14 @@ export function toLines(shop: AppContext, name: string, lines: readonly StoredLi
 
 /** Returns an order as the extension `name` sees it, without its contact. */
 export function toOrder(shop: AppContext, name: string, order: OrderRecord): Order {
-  const { id, number, status } = order
+  const { id, number, status, createdAt } = order
   const { total, lines } = getCurrent(order)
   const { balance } = getLedger(order)
   return {
     id,
     number,
     status,
+    createdAt,
     total,
     balance,
     lines: toLines(shop, name, lines),
@@ -242,7 +243,10 @@ export function createWritableShop(shop: AppContext, scope: Scope, by?: 'staff' 
     },
     async order(id) {
       const order = await runOutsideScope(() => findOrder(shop, id))
-      return order && { ...toOrder(shop, name, order), email: order.contact?.email ?? null }
+      if (order === null) return null
+      // Nothing would erase a record that is written for an erased customer's open order.
+      const email = order.erasure === undefined ? (order.contact?.email ?? null) : null
+      return { ...toOrder(shop, name, order), email }
     },
   }
   return Object.assign(createShop(shop, name, isStaff ? getAdminLanguage() : undefined), writable)

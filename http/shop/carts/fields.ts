@@ -49,6 +49,24 @@ export function listFields(shop: FieldContext, place: Place): DeclaredField[] {
   return declaredFields[place].list(shop).flatMap(({ fields }) => fields)
 }
 
+/** Returns the keys of an order's metadata that are declared fields with a value, or undefined if none is. */
+export function listDeclaredKeys(
+  shop: FieldContext,
+  metadata: MetadataPatch | undefined,
+): string[] | undefined {
+  const keys = listFields(shop, 'checkout').flatMap(({ key }) => (metadata?.[key] ? key : []))
+  return keys.length === 0 ? undefined : keys
+}
+
+/** Keeps only the declared fields that hold no words of the shopper, such as a checked box or a day. */
+export function omitFreeText(shop: FieldContext, place: Place, metadata: Metadata = {}): Metadata {
+  const kept = listFields(shop, place).filter(
+    ({ key, isFreeText, check }) =>
+      !isFreeText && key in metadata && check(shop.i18n, metadata[key]!) === null,
+  )
+  return Object.fromEntries(kept.map(({ key }) => [key, metadata[key]!]))
+}
+
 /** Returns the fields that the checkout of a cart has. */
 export function listCheckoutFields(shop: AppContext, cart: CartView): DeclaredField[] {
   // The form that repeats an order, which has emptied the cart, must send the same values.

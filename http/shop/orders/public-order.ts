@@ -5,6 +5,7 @@
  * The lists are allowlists: a field that is added to orders stays hidden until it is named here.
  */
 
+import { omitOfferedTexts } from '../../../node/shop/orders/offered-texts.ts'
 import type {
   HistoryEntry,
   Hold,
@@ -107,9 +108,11 @@ function toPublicTracking(tracking: Tracking): Tracking {
 
 /**
  * Returns an order's items, amounts, status, history and tracking numbers. It has nothing that the shopper
- * has typed, such as an address, a discount code or an engraving.
+ * has typed, such as an address, a discount code or an engraving, and no pickup point, whose name may have
+ * the postal code.
  */
-export function toPublicOrder(order: OrderRecord): OrderRecord {
+export function toPublicOrder(whole: OrderRecord): OrderRecord {
+  const order = omitOfferedTexts(whole)
   const tracking = Object.entries(order.tracking ?? {}).map(([number, one]) => [
     number,
     toPublicTracking(one),

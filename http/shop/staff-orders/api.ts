@@ -25,6 +25,7 @@ import { responseObject } from '../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../core/routes/versions.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
 import { toSelector } from '../carts/actions.ts'
+import { listDeclaredKeys } from '../carts/fields.ts'
 import { newMetadataField } from '../carts/metadata.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { readContact } from '../orders/order-contact.ts'
@@ -185,7 +186,9 @@ async function create(request: AdminRequest, draft: Draft, isDryRun = false): Pr
   if (isDryRun) return await preview(shop, draft)
   const key = idempotencyKey(context)
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
-  const { id } = await shop.node.staffOrders.create(withPaymentMethod(shop, draft), key, staff.name)
+  const personalKeys = listDeclaredKeys(shop, draft.metadata)
+  const complete = { ...withPaymentMethod(shop, draft), ...omitUndefined({ personalKeys }) }
+  const { id } = await shop.node.staffOrders.create(complete, key, staff.name)
   return await respond(shop, id, 201)
 }
 

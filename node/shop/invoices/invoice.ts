@@ -4,6 +4,7 @@ import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import { currencySchema } from '../../util/money.ts'
 import { addressSchema, billingAddressSchema } from '../../util/postal-address.ts'
 import { exemptionSchema } from '../quotes/exemption.ts'
+import { omittedText } from '../quotes/offer.ts'
 import { sellerSchema } from '../quotes/seller.ts'
 import { taxLineSchema } from '../quotes/totals.ts'
 
@@ -78,6 +79,8 @@ export const invoiceSchema = z.object({
   buyer: billingAddressSchema
     .extend({ recipient: addressSchema.omit({ phone: true }).optional() })
     .nullable(),
+  /** The fields whose text comes from a quote hook. It is personal data, and is kept as long as `buyer`. */
+  offered: z.array(z.enum(['shipping', 'exemption'])).optional(),
   /** Set if the customer was erased, and `buyer` is only kept for the retention period. */
   erasure: z.literal('retained').optional(),
   currency: currencySchema,
@@ -146,7 +149,19 @@ export type InvoiceQuery = z.infer<typeof invoiceQuerySchema>
 /** A page of documents. A page of large ones may be short and still have a `next`. */
 export type InvoicePage = { items: Invoice[]; next: string | null }
 
+/** Returns a document without the texts that `offered` names. */
+export function omitOffered<Document extends Pick<Invoice, 'offered' | 'shipping' | 'exemption'>>(
+  document: Document,
+): Document {
+  const { offered = [], shipping, exemption } = document
+  return {
+    ...document,
+    ...(shipping && offered.includes('shipping') && { shipping: { ...shipping, name: omittedText } }),
+    ...(exemption && offered.includes('exemption') && { exemption: { ...exemption, note: '' } }),
+  }
+}
+
 /** Returns a document without the buyer if the customer was erased. Only staff may see a retained buyer. */
 export function omitRetainedBuyer({ erasure, ...invoice }: Invoice): Invoice {
-  return erasure === undefined ? invoice : { ...invoice, buyer: null }
+  return erasure === undefined ? invoice : { ...omitOffered(invoice), buyer: null }
 }

@@ -6,7 +6,15 @@ import type { AppendEvent } from '../events/events-table.ts'
 import type { QuoteRows } from '../quotes/pricing-table.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import { addToTotals } from './invoice-totals.ts'
-import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery, Logo } from './invoice.ts'
+import {
+  omitOffered,
+  type Invoice,
+  type InvoiceDraft,
+  type InvoiceHead,
+  type InvoicePage,
+  type InvoiceQuery,
+  type Logo,
+} from './invoice.ts'
 import { readLetterhead, type Letterhead } from './letterhead.ts'
 import { formatNumber, initialNumbering, type Numbering, type NumberingState } from './numbering.ts'
 import { endOfTime } from './retention.ts'
@@ -34,16 +42,18 @@ const filters = [
 export type InvoiceRows = QuoteRows & { readonly invoices: InvoiceTable }
 
 type OtherRows = Pick<CoreRows & QuoteRows, 'timelines' | 'settings' | 'pricing'>
-type Row = { json: string; buyer: string | null; is_erased: number | null }
+type Row = { json: string; buyer: string | null; offered: string | null; is_erased: number | null }
 
-const selectInvoice = 'SELECT json, buyer, is_erased FROM invoices LEFT JOIN invoice_buyers USING (id)'
+const selectInvoice =
+  'SELECT json, buyer, offered, is_erased FROM invoices LEFT JOIN invoice_buyers USING (id)'
 const ofOrder = 'id IN (SELECT id FROM invoices WHERE "order" = ?)'
 const expiredBuyers = `SELECT id FROM invoice_buyers INDEXED BY erased_invoice_buyers
   WHERE is_erased = 1 AND issued_at < ? ORDER BY issued_at, id LIMIT ?`
 
-function toInvoice({ json, buyer, is_erased: isErased }: Row): Invoice {
+function toInvoice({ json, buyer, offered, is_erased: isErased }: Row): Invoice {
   return {
     ...(JSON.parse(json) as Invoice),
+    ...(offered !== null && (JSON.parse(offered) as Pick<Invoice, 'shipping' | 'exemption'>)),
     buyer: buyer === null ? null : (JSON.parse(buyer) as Invoice['buyer']),
     ...(isErased === 1 ? { erasure: 'retained' } : {}),
   }
@@ -231,15 +241,17 @@ export class InvoiceTable {
       draft.order,
       draft.issuedAt,
       draft.total,
-      JSON.stringify({ number, ...draft, formatVersion: 2, logoHash: this.#keepLogo() }),
+      JSON.stringify({ number, ...omitOffered(draft), formatVersion: 2, logoHash: this.#keepLogo() }),
     )
-    if (buyer !== null)
+    const { offered, shipping, exemption } = draft
+    if (buyer !== null || offered !== undefined)
       this.#connection.run(
-        `INSERT INTO invoice_buyers (id, issued_at, is_erased, email, buyer)
-          SELECT id, issued_at, ?, ?, ? FROM invoices WHERE number = ?`,
+        `INSERT INTO invoice_buyers (id, issued_at, is_erased, email, buyer, offered)
+          SELECT id, issued_at, ?, ?, ?, ? FROM invoices WHERE number = ?`,
         Number(erasure !== undefined),
         email,
         JSON.stringify(buyer),
+        offered === undefined ? null : JSON.stringify({ shipping, exemption }),
         number,
       )
     this.#appendEvent('invoice.issued', number)

@@ -51,6 +51,7 @@ export const invoicesModule = defineModule({
         PRIMARY KEY (period, time_zone, kind, destination_country, tax_country, rate, exemption, scope, name)
       ) WITHOUT ROWID;
       CREATE TABLE held_invoices ("order" TEXT PRIMARY KEY) WITHOUT ROWID;`,
+      { additive: 'ALTER TABLE invoice_buyers ADD COLUMN offered TEXT' },
     ],
   },
   rows: ({ connection }, rows) => ({

@@ -1,11 +1,16 @@
 /**
- * The metadata of orders. What a shopper wrote is personal data. The keys that staff add are private, and are
- * retained.
+ * The metadata of orders. What a shopper wrote is personal data, and so are declared fields. Other keys that
+ * staff add are private, and are retained.
  */
 
+import { z } from 'zod'
 import { withMetadata } from '../../../crdt/lines.ts'
-import { mergeMetadata, type Metadata } from '../../util/metadata.ts'
+import { text } from '../../util/id-schemas.ts'
+import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '../../util/metadata.ts'
 import type { OrderRecord } from './order.ts'
+
+/** The keys of staff's metadata that are declared fields. The primary may lack their extension. */
+export const personalKeysSchema = z.array(text().max(metadataKeyLengthMax)).max(metadataKeysMax).optional()
 
 /** Returns an order's metadata as staff see it. */
 export function getStaffMetadata({
@@ -15,6 +20,28 @@ export function getStaffMetadata({
 }: OrderRecord): Metadata | undefined {
   if (editedMetadata === undefined && staffMetadata === undefined) return metadata
   return mergeMetadata(metadata, { ...editedMetadata, ...staffMetadata })
+}
+
+/**
+ * Divides what staff see into the fields that store it. A key that the shopper sent, or that was once among
+ * the `personalKeys`, stays personal data, whatever its value.
+ */
+export function splitMetadata(
+  { metadata: sent = {}, editedMetadata }: Pick<OrderRecord, 'metadata' | 'editedMetadata'>,
+  all: Metadata = {},
+  personalKeys: readonly string[] = [],
+): Pick<OrderRecord, 'metadata' | 'editedMetadata' | 'staffMetadata'> {
+  const personal = new Set([...Object.keys({ ...sent, ...editedMetadata }), ...personalKeys])
+  return {
+    metadata: filterKeys(sent, (key) => Object.hasOwn(all, key)),
+    editedMetadata: filterKeys(all, (key) => personal.has(key) && sent[key] !== all[key]),
+    staffMetadata: filterKeys(all, (key) => !personal.has(key)),
+  }
+}
+
+function filterKeys(metadata: Metadata, isKept: (key: string) => boolean): Metadata | undefined {
+  const entries = Object.entries(metadata).filter(([key]) => isKept(key))
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
 /** Returns the order with each line's `metadata` on the line, for display. Never store the result. */

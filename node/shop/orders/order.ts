@@ -335,8 +335,8 @@ export const orderRecordSchema = z.object({
   /** Absent if no line has any. Read it with `withLineMetadata`. */
   lineMetadata: lineMetadataSchema.optional(),
   /**
-   * Staff's values for keys of the shopper's `metadata`. They are erased with it. Read all with
-   * `getStaffMetadata`.
+   * Staff's values for keys of the shopper's `metadata`, and for declared fields. They are erased with it.
+   * Read all with `getStaffMetadata`.
    */
   editedMetadata: metadataSchema.optional(),
   /** The keys that staff added. */

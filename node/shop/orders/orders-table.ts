@@ -15,6 +15,7 @@ import type { StockRows } from '../stock/stock-table.ts'
 import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
 import { isInReview, putInReview } from './ledger/holds.ts'
+import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
 import { formatOrderNumber } from './order-number.ts'
 import {
   pickPersonalData,
@@ -108,7 +109,9 @@ const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metada
 
 /** Returns the column `metadata` of `order_contacts`. */
 function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
-  return (metadata ?? lineMetadata) ? JSON.stringify({ metadata, lineMetadata, editedMetadata }) : null
+  return (metadata ?? lineMetadata ?? editedMetadata)
+    ? JSON.stringify({ metadata, lineMetadata, editedMetadata })
+    : null
 }
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
@@ -209,7 +212,7 @@ export class OrderTable {
     this.#tally(order, json, 1)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
-    if (Object.keys(pickPersonalData(order)).length === 0) return
+    if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return
     this.#connection.run(
       `INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending)
         VALUES (?, ?, ?, ?, ?)`,
@@ -266,7 +269,9 @@ export class OrderTable {
     const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
     assert(stored !== undefined, 'only a stored order changes')
     const before = JSON.parse(stored.json) as OrderRecord
-    const json = JSON.stringify(omitPersonalData(order))
+    // A command may store a version that it has read before it erased the order.
+    const isErased = hasOffer(order) && !this.#hasContactRow(order.id)
+    const json = JSON.stringify(omitPersonalData(isErased ? omitOfferedTexts(order) : order))
     this.#tally(before, stored.json, -1)
     this.#tally(order, json, 1)
     const sql =
@@ -286,7 +291,13 @@ export class OrderTable {
 
   erasePersonalData(id: OrderId): void {
     this.#connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
-    this.index.refresh(id)
+    const stored = this.#connection.oneJson<OrderRecord>('SELECT json FROM orders WHERE id = ?', id)
+    if (stored && hasOffer(stored)) this.rewrite(stored, null)
+    else this.index.refresh(id)
+  }
+
+  #hasContactRow(id: OrderId): boolean {
+    return this.#connection.numbers(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id).length > 0
   }
 
   /** Marks an open order for erasure of its personal data when it closes. */

@@ -8,6 +8,9 @@ import { shippingOptionSchema, type ShippingOption } from './shipping.ts'
 /** The most shipping options of an offer. */
 export const offeredOptionsMax = 20
 
+/** Stands for the name and the code of an offered method, where they are erased or private. */
+export const omittedText = '…'
+
 /** The results of all hooks for one cart and address. */
 export const offerSchema = z.object({
   /** With it, a parcel needs a method even in a shop without rates, where it would otherwise ship free. */

@@ -32,6 +32,7 @@ import {
   withItems,
   pickItems,
 } from '../orders/ledger/state-machine.ts'
+import { splitMetadata } from '../orders/metadata.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { paymentMethodSchema } from '../orders/payment-methods.ts'
@@ -132,7 +133,7 @@ function toNewOrder(
     ...omitUndefined({
       contact,
       note: draft.note,
-      staffMetadata: draft.metadata,
+      ...splitMetadata({}, draft.metadata, draft.personalKeys),
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,
     }),
     ...(base !== null && { exchangeFor: { order: base.id, number: base.number! } }),

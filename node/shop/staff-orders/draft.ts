@@ -11,6 +11,7 @@ import { priceAmountSchema } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { discountCodeSchema } from '../discounts/discount.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
+import { personalKeysSchema } from '../orders/metadata.ts'
 import { itemsSchema, type OrderRecord } from '../orders/order.ts'
 import { paymentMethodSchema } from '../orders/payment-methods.ts'
 import { quoteSchema } from '../quotes/quote.ts'
@@ -44,6 +45,7 @@ export const draftSchema = z.object({
    * By default that of the order that is edited or exchanged, or else the first. With a price, it may be any
    * name.
    */
+  personalKeys: personalKeysSchema,
   shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
   /**
    * By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free.

@@ -13,7 +13,7 @@ import { pathId } from '../../../core/routes/input.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
-import { checkFields, requireFields } from '../../carts/fields.ts'
+import { checkFields, listDeclaredKeys, requireFields } from '../../carts/fields.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
@@ -167,7 +167,8 @@ export const adminOrderRoutes = [
         requirePermission(staff, 'orders:write')
         const revision = parseRevision(shop, readIfMatch(context))
         requireFields(checkFields(shop, 'checkout', body.metadata))
-        await orders.updateMetadata({ order: id, metadata: body.metadata, revision })
+        const personalKeys = listDeclaredKeys(shop, body.metadata)
+        await orders.updateMetadata({ order: id, metadata: body.metadata, personalKeys, revision })
         return respondWithOrder({ shop, staff }, (await orders.get(id)).order)
       }
       const step = orderStepSchema.safeParse(body.status)

@@ -53,7 +53,8 @@ import {
   formatZonedTime,
 } from '../../../core/ui/mail/content.ts'
 import { recipientLines } from '../../addresses/billing.ts'
-import { listFields } from '../../carts/fields.ts'
+import { omitFreeText } from '../../carts/fields.ts'
+import { listMetadata } from '../../carts/metadata.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { listOrderFields } from '../metadata.ts'
@@ -108,6 +109,7 @@ export function orderNow(
     ...earlierBalances(i18n, earlier),
     ...nextSteps(shop, order),
     ...orderSummary(shop, order),
+    ...table('facts', listOrderFields(shop, order)),
   ]
 }
 
@@ -183,6 +185,9 @@ const paid: Compose = (shop, order, number) => {
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]
+  // The confirmation has left out what the shopper typed.
+  const { lines } = getCurrent(order)
+  const hasDetails = lines.some((line) => listMetadata(shop, line).length > 0)
   return {
     subject: i18n.t(balance > 0 ? 'mail.paid.subjectPartial' : 'mail.paid.subject', { number }),
     title: i18n.t('mail.paid.title'),
@@ -191,6 +196,7 @@ const paid: Compose = (shop, order, number) => {
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
       ...nextSteps(shop, order),
+      ...(hasDetails ? section(i18n.t('checkout.summary'), quantities(shop, lines)) : []),
       ...table('facts', listOrderFields(shop, order)),
     ],
   }
@@ -368,16 +374,13 @@ function refused(shop: AppContext, order: OrderRecord): Content {
 
 /**
  * Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was
- * typed at checkout. Declared fields that hold no words stay, such as a checked box or a day.
+ * typed for an item or at checkout.
  */
 function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }
   for (const field of orderDetailFields) delete rest[field]
-  for (const { key, isFreeText, check } of listFields(shop, 'checkout')) {
-    const value = order.metadata?.[key]
-    if (value !== undefined && !isFreeText && check(shop.i18n, value) === null)
-      rest.metadata = { ...rest.metadata, [key]: value }
-  }
+  rest.metadata = omitFreeText(shop, 'checkout', order.metadata)
+  rest.lineMetadata = order.lineMetadata?.map((metadata) => metadata && omitFreeText(shop, 'line', metadata))
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 

@@ -43,7 +43,8 @@ function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Cont
   const { name, code } = quote.shippingMethod
   if (code !== undefined) {
     if (before.postalCode === contact.postalCode && before.region === contact.region) return null
-    const problem = withValues('an extension has offered “{name}” only for the previous address', { name })
+    // A refusal is stored for retries, so it must not name a pickup point.
+    const problem = 'an extension has offered the shipping method only for the previous address'
     return { problem, path: 'ignoreShippingRates' }
   }
   // The rates may have changed since the order, so the old address is priced again too.

@@ -6,6 +6,7 @@ import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import type { Message } from '../../../util/message.ts'
 import { metadataPatchSchema } from '../../../util/metadata.ts'
 import { orderLinesMax } from '../../carts/cart.ts'
+import { personalKeysSchema } from '../metadata.ts'
 import {
   orderStepSchema,
   referenceLengthMax,
@@ -147,7 +148,7 @@ export type CorrectionBody = z.infer<typeof correctionBody>
 
 export const metadataBody = transitionBody
   .pick({ order: true, revision: true })
-  .extend({ metadata: metadataPatchSchema })
+  .extend({ metadata: metadataPatchSchema, personalKeys: personalKeysSchema })
 /** The body of `order.update-metadata`. */
 export type MetadataBody = z.infer<typeof metadataBody>
 

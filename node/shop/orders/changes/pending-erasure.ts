@@ -1,6 +1,7 @@
 /** An erased customer's order keeps its personal data for as long as the shop needs it. */
 
 import type { LogIndex } from '../../../util/ids.ts'
+import { omitOfferedTexts } from '../offered-texts.ts'
 import { isClosed, omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderHead, OrderRows } from '../orders-table.ts'
 
@@ -20,5 +21,5 @@ export function completeErasure(tables: OrderRows, order: OrderRecord, index: Lo
   tables.orders.erasePersonalData(order.id)
   tables.invoices.eraseBuyers(order.id)
   tables.erasures.append({ index, guests: [], orders: [] })
-  return omitPersonalData(order)
+  return omitOfferedTexts(omitPersonalData(order))
 }

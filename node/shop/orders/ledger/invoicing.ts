@@ -84,7 +84,10 @@ export function toBuyer(
   invoice: Invoice | null,
 ): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
   const { contact } = order
-  if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
+  if (contact === undefined) {
+    const buyer = invoice?.buyer ?? null
+    return { buyer, email: null, erasure: buyer === null ? invoice?.erasure : 'retained' }
+  }
   if (invoice !== null) return { buyer: invoice.buyer, email: contact.email ?? null }
   const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
   const recipient = billingAddress !== undefined && needsDelivery(order) ? address : undefined
@@ -118,13 +121,22 @@ function toTaxFacts(
   invoice: Invoice | null,
   home: string | null,
 ): Pick<InvoiceDraft, 'destinationCountry' | 'taxCountry' | 'exemption'> {
+  // An erased order has lost the note, which its invoice retains.
+  const exemption = (quote?.isBuyerExempt && invoice?.exemption) || quote?.exemption
   const delivered = quote?.shippingMethod?.pickup === undefined ? contact?.country : undefined
   const destinationCountry = invoice?.destinationCountry ?? delivered ?? quote?.taxCountry ?? home
   return {
     destinationCountry,
     taxCountry: quote?.taxCountry ?? destinationCountry,
-    ...(quote?.exemption && { exemption: quote.exemption }),
+    ...(exemption && { exemption }),
   }
+}
+
+function toOffered({ quote }: OrderRecord): Pick<InvoiceDraft, 'offered'> {
+  const offered: InvoiceDraft['offered'] = []
+  if (quote?.shippingMethod?.code !== undefined) offered.push('shipping')
+  if (quote?.isBuyerExempt) offered.push('exemption')
+  return offered.length === 0 ? {} : { offered }
 }
 
 function findPaidAt(order: OrderRecord): string | null {
@@ -231,6 +243,7 @@ export function issueDocuments(
       sellerCountry: settings.country,
       ...toTaxFacts(order, invoice, settings.country),
       ...toBuyer(order, invoice),
+      ...toOffered(order),
       currency: order.currency,
       ...(corrects === null && toAmountPaid(order, part.total)),
       ...part,

@@ -21,6 +21,7 @@ import { canSell, lowQuantityMax, type Shortage } from '../../stock/stock.ts'
 import { putInReview } from '../ledger/holds.ts'
 import { findImpliedStatus } from '../ledger/ledger.ts'
 import { getOrderAtRevision } from '../ledger/state-machine.ts'
+import { hasOffer } from '../offered-texts.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { getTimeToPayMs } from '../payment-methods.ts'
@@ -230,7 +231,7 @@ function withPersonal(
 ): OrderRecord {
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
-  if (Object.keys(personal).length === 0) return order
+  if (Object.keys(personal).length === 0 && !hasOffer(order)) return order
   // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters
   // compact it away.
   tables.erasures.append({ index, guests: [], orders: [] })

@@ -135,6 +135,8 @@ test('the code of the other guides offers a courier, and mails a link that ends 
   await expect.poll(listLinks).toHaveLength(1)
   const [link = ''] = await listLinks()
   expect((await fetchFrom(app, link)).text).toBe('Warranty for S-000001')
+  const downloads = await Promise.all([1, 2, 3, 4].map(() => fetchFrom(app, link, { method: 'POST' })))
+  expect(downloads.map(({ status }) => status).toSorted((a, b) => a - b)).toEqual([200, 200, 200, 410])
   await expect.poll(async () => (await callAdmin(app, 'GET', 'orders')).text).toContain('"channel":"web"')
   await change('cancelled')
   expect((await fetchFrom(app, link)).status).toBe(410)

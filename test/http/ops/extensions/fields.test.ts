@@ -42,8 +42,8 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
   await shopper.send('/checkout', { 'metadata[gift.message]': 'Enjoy <it>' })
   const [confirmation] = await readMails(app)
   const [copy] = await readMails(app, 'merchant')
-  // Anybody can order in a stranger's name, so the message waits for the e-mail about the payment.
-  expect(confirmation!.text).not.toContain('Enjoy')
+  // Anybody can order in a stranger's name, so the texts wait for the e-mail about the payment.
+  expect(confirmation!.text).not.toMatch(/Enjoy|Name tag/)
   const id = /\/orders\/(\w+)/.exec(shopper.path)![1]!
   expect((await editOrder(app, id, [{ sku: 'SHIRT-M', quantity: 1 }])).json).toMatchObject({
     metadata: { 'gift.message': 'Enjoy <it>' },
@@ -55,11 +55,34 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
     (await shopper.open(`/orders/${id}`)).text,
     (await clerk.get(`/admin/orders/${id}`)).text,
     (await clerk.get(`/admin/orders/${id}/slip`)).text,
-    confirmation!.html + (await readMails(app)).at(-1)!.html,
+    (await readMails(app)).at(-1)!.html,
     copy!.html,
   ]
   for (const text of texts)
     for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
+})
+
+test('e-mails repeat what was typed once the order is paid, also for an edit and an exchange', async () => {
+  const app = await mailingShop({ extensions: [[await install(setup)]] })
+  const buyer = await newBuyer(app, { metadata: { ...ink, 'test.text': 'Zzz', 'Win at': 'spam.example' } })
+  const id = String((await buyer.order({ metadata: agreed })).json['id'])
+  const readLast = async () =>
+    (await readMails(app))
+      .at(-1)!
+      .text.match(/Crimson|Zzz|spam|Agreed/g)
+      ?.toSorted()
+  expect(await readLast()).toEqual(['Agreed', 'Crimson'])
+  await editOrder(app, id, [{ sku: 'SHIRT-M', quantity: 1 }])
+  expect(await readLast()).toEqual(['Agreed', 'Crimson'])
+  await callAdmin(app, 'PATCH', `orders/${id}`, { status: 'paid', reference: 'a' })
+  await editOrder(app, id, [{ sku: 'SHIRT-S', quantity: 1 }])
+  expect(await readLast()).toEqual(['Agreed', 'Crimson', 'Zzz', 'spam'])
+  await callAdmin(app, 'PATCH', `orders/${id}`, { status: 'shipped' })
+  const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'SHIRT-M', quantity: 1 }] }
+  const { status } = await callAdmin(app, 'POST', `orders/${id}/exchanges`, exchange, {
+    'idempotency-key': 'a',
+  })
+  expect({ status, mail: await readLast() }).toEqual({ status: 201, mail: ['Crimson', 'Zzz', 'spam'] })
 })
 
 test('every way in refuses an invalid value', async () => {

@@ -32,7 +32,7 @@ const frozen = {
   Page: 'title body description image head',
   Slots: 'product head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags image variants',
-  Order: 'id number status total balance lines isPaid fields',
+  Order: 'id number status createdAt total balance lines isPaid fields',
   Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
   Shopper: 'id email name isVerified',
   Mail: 'key to subject text links order',

@@ -34,6 +34,15 @@ async function start(more: (souk: Souk) => void = () => {}, http: ShopOptions['h
   return { app, ofEvent: shops[0]!, ofVisitor: shops[1]!, ofOther: shops[2]! }
 }
 
+test('an order has no address once its customer is erased, and is never read without a quorum', async () => {
+  const { app, ofEvent: shop } = await start()
+  const placed = await order(app)
+  await callAdmin(app, 'POST', 'erasures', { email: contact.email })
+  expect(await shop.order(placed.id)).toMatchObject({ email: null, createdAt: placed.createdAt })
+  vi.spyOn(app.node.orders, 'get').mockResolvedValue({ order: placed, stale: true })
+  await expect(shop.order(placed.id)).rejects.toMatchObject({ code: 'no-primary' })
+})
+
 test('the API has the declared role, and its changes and those of a handler are audited', async () => {
   const addNote = (souk: Souk): void => {
     const notes = souk.defineRecords({

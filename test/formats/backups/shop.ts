@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import sharp from 'sharp'
 import { recoveryCodesSetting } from '../../../http/shop/setup/recovery.ts'
 import { acmeSetting } from '../../../node/ops/certificates/state.ts'
+import { rangeLengthMax } from '../../../node/shop/audit/audit-table.ts'
 import { themeDefaultsSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
@@ -329,7 +330,9 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await runMailingList()
   await serveClub()
   // The audit log needs more entries to fill a row of `audit_ranges`.
-  for (let count = 0; count < 50; count += 1)
+  const { connections } = february.app.host.stores
+  const entries = connections.shop.numbers('SELECT count(*) FROM audit_log')[0]!
+  for (let count = entries; count < rangeLengthMax; count += 1)
     await call('POST admin/redirects', { path: `/old/${count}`, target: '/' })
   await call('DELETE session', undefined, {
     token: String((await call('POST session', erika, { token: '' }))['token']),

@@ -16,6 +16,7 @@ import {
   listShipments,
   listTrackingNumbers,
 } from '../../../node/shop/orders/shipments/shipments.ts'
+import { restate } from '../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, getAdjustment, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -91,8 +92,9 @@ function joinReferences(order: OrderRecord, step: OrderStep): string {
 
 /**
  * One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows.
+ * Accounting programs import this file, so its columns don't change.
  */
-const columns: Columns<Row> = {
+const orderedColumns: Columns<Row> = {
   Number: ({ order }) => order.number,
   Id: ({ order }) => order.id,
   User: ({ order }) => order.user,
@@ -163,14 +165,26 @@ const columns: Columns<Row> = {
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
   'Exchange for': ({ order }) => order.exchangeFor?.number,
   'Exchange offset': amountColumn(({ offset }) => offset),
+}
+
+const currentColumns: Columns<Row> = {
+  ...orderedColumns,
   Adjustment: amountColumn(({ quote }) => getAdjustment(quote)),
   Deducted: amountColumn(({ deducted }) => deducted),
 }
 
+/** Returns the items as placed or last edited. An amount that names no item is left to `Credited`. */
+function getEditedItems(order: OrderRecord): CurrentItems {
+  const revision = order.history.findLastIndex(({ status }) => status === 'edited') + 1
+  const items = deductCredits(order, listStoredCredits(order, revision))
+  if (getAdjustment(items.quote) === 0) return items
+  const quote = { ...items.quote, ...restate(items.quote, items.quote) }
+  return { ...items, quote, total: quote.total }
+}
+
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCurrent: boolean): Row[] {
   const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
-  const edited = order.history.findLastIndex(({ status }) => status === 'edited') + 1
-  const items = isCurrent ? getCurrent(order) : deductCredits(order, listStoredCredits(order, edited))
+  const items = isCurrent ? getCurrent(order) : getEditedItems(order)
   const lines = items.lines.length === 0 ? [undefined] : items.lines
   const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
   const accounts = order.number === null ? null : computeAccounts(order, items)
@@ -189,6 +203,7 @@ export async function exportOrders(
   const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()
+  const columns = items === 'current' ? currentColumns : orderedColumns
   const toText = (order: OrderRecord): string =>
     format === 'csv'
       ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone, items === 'current'), decimalMark)

@@ -222,11 +222,12 @@ function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
 function headActions(staff: Staff, filter: FormValues): Html {
   const link = (href: string, label: string): Html =>
     html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
-  const file = (label: string, format: string, decimalMark?: string): Html =>
-    html`<a href="/admin/orders/export${toQueryString({ ...filter, format, decimalMark })}">${label}</a>`
+  const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
+    html`<a href="/admin/orders/export${toQueryString({ ...filter, format, ...options })}">${label}</a>`
   const files = [
     file('CSV', 'csv'),
-    file(t('CSV with decimal commas'), 'csv', 'comma'),
+    file(t('CSV with decimal commas'), 'csv', { decimalMark: 'comma' }),
+    file(t('CSV with returns deducted'), 'csv', { items: 'current' }),
     file('JSON Lines', 'jsonl'),
   ]
   const shippingLinks = [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))]
@@ -343,6 +344,6 @@ export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
   adminPage('orders:read').get('/admin/orders/:id/neighbor', goToNeighbor),
   adminPage('finances:read').get('/admin/orders/export', (visit) =>
-    exportOrders(visit, checkQuery({ items: 'current', ...nonEmptyQuery(visit.context) }, orderExportQuery)),
+    exportOrders(visit, checkQuery(nonEmptyQuery(visit.context), orderExportQuery)),
   ),
 ]

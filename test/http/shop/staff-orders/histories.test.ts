@@ -34,6 +34,17 @@ function readTotal(text: string): number | null {
   return toCents(total)
 }
 
+type Row = Record<string, string>
+
+/** Returns an order's amounts in an export, after checking that its rows add up to the total. */
+function readExported(rows: readonly Row[], { id }: OrderRecord) {
+  const own = rows.filter((row) => row['Id'] === id)
+  const read = (name: string): number => toCents(own[0]![name] ?? '')
+  const goods = sum(own.map((row) => toCents(row['Line total']!) - toCents(row['Line discount']!)))
+  expect(goods + read('Shipping') + read('Adjustment') + read('Tax')).toBe(read('Total'))
+  return { total: read('Total'), credited: read('Credited') }
+}
+
 test('the pages, e-mails and exports of orders with random histories add up, and have no gaps', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders, feed } = app.node
@@ -79,17 +90,18 @@ test('the pages, e-mails and exports of orders with random histories add up, and
   }
   for (const { id } of (await orders.list({ limit: 200 })).items)
     for (const page of ['', '/refund', '/edit', '/exchange']) await show(`/admin/orders/${id}${page}`)
-  const csv = await show('/admin/orders/export?format=csv')
-  const rows = parse<Record<string, string>>(csv, { columns: true, bom: true })
+  const readCsv = async (query: string) =>
+    parse<Row>(await show(`/admin/orders/export?format=csv${query}`), { columns: true, bom: true })
+  const ordered = await readCsv('')
+  const current = await readCsv('&items=current')
+  expect(Object.keys(ordered[0]!).at(-1), 'the last column of 1.0.0-rc.2').toBe('Exchange offset')
   const sales = (await orders.list({ limit: 200 })).items.filter(({ status }) => isSale(status))
   for (const order of sales) {
     const owed = order.total - getLedger(order).credited
     expect(readTotal(toPlain(await show(`/admin/orders/${order.id}`))) ?? 0).toBe(owed)
-    const own = rows.filter((row) => row['Id'] === order.id)
-    const read = (name: string): number => toCents(own[0]![name]!)
-    const goods = sum(own.map((row) => toCents(row['Line total']!) - toCents(row['Line discount']!)))
-    expect(goods + read('Shipping') + read('Adjustment') + read('Tax')).toBe(read('Total'))
-    expect(read('Total')).toBe(owed)
+    expect(readExported(current, order)).toEqual({ total: owed, credited: 0 })
+    const { total, credited } = readExported(ordered, order)
+    expect(total - credited).toBe(owed)
   }
   const staffTexts = texts.length
   await show('/api/admin/events?limit=100')

@@ -4,7 +4,6 @@ import type { Contact } from '../../../../crdt/order-details.ts'
 import type { Reader } from '../../../core/state/reports/report.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../../util/email.ts'
 import type { LogIndex } from '../../../util/ids.ts'
-import { parseOrderNumber } from '../order-number.ts'
 import { contactEmail } from '../reads/contact-email.ts'
 import {
   computeEntry,
@@ -14,6 +13,7 @@ import {
   isKey,
   listTail,
   toEmailKey,
+  toOrderNumber,
 } from './order-texts.ts'
 
 /** The orders that one scan examines: in the index, and in the tail. Either takes at most about 30 ms. */
@@ -61,7 +61,7 @@ function parseWord(reader: Reader, typed: string): Word {
 /** Returns the orders that have or mention a key, or null if it is no order's own. */
 function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
   const joined = words.map(({ text }) => text).join('')
-  const number = /^#?s-?\d{6,}$/.test(joined) ? parseOrderNumber(joined) : null
+  const number = toOrderNumber(joined)
   const key = number === null ? joined : fold(number)
   if (!isKey(key) || (key.includes('@') && words.length > 1)) return null
 

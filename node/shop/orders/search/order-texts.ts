@@ -6,6 +6,7 @@ import { foldEmail, toStoredEmail, toUnicodeEmail } from '../../../util/email.ts
 import type { LogIndex } from '../../../util/ids.ts'
 import type { Metadata } from '../../../util/metadata.ts'
 import { plainSpellings } from '../../../util/unicode.ts'
+import { parseOrderNumber } from '../order-number.ts'
 import type { OrderRecord, Tracking } from '../order.ts'
 import { listTrackingNumbers } from '../shipments/shipments.ts'
 
@@ -74,9 +75,24 @@ export function isKey(word: string): boolean {
   return word.length >= keyLengths.min && word.replaceAll(/\D/g, '').length >= keyDigitsMin
 }
 
+const orderNumberPattern = /^#?s-?\d{6,}$/
+
+/** Returns the order number that a folded word spells in full, such as `S-000123` for `s000123`, or null. */
+export function toOrderNumber(word: string): string | null {
+  return orderNumberPattern.test(word) ? parseOrderNumber(word) : null
+}
+
+/** Returns the order numbers in a folded text, also those within a word such as `rma-s-000123`. */
+function findOrderNumbers(text: string): string[] {
+  return (text.match(/s-?\d{6,}/g) ?? []).flatMap((word) => toOrderNumber(word)?.toLowerCase() ?? [])
+}
+
 function findMentions(text: string): string[] {
-  const words = text.split(/[\s,;:!?#=/"()<>[\]]|\.(?!\S)/)
-  return [...words.values().filter(isKey).take(mentionsMax)]
+  // A key begins and ends with a letter or a digit, so quotation marks and the like are no part of it.
+  const words = text
+    .split(/[\s,;:!?#=/|"()<>[\]]/)
+    .flatMap((word) => /[\p{L}\w](?:.*[\p{L}\d])?/u.exec(word)?.[0] ?? [])
+  return [...words.filter(isKey), ...findOrderNumbers(text)]
 }
 
 /** Computes the entry of a stored order from `orders` and `order_contacts`. */
@@ -91,11 +107,19 @@ export function computeEntry(reader: Reader, index: LogIndex): IndexEntry {
   const notes = fold(row.notes)
   const staffNotes = fold(Object.values(staffMetadata ?? {}).join('\n'))
   // Carriers print their numbers in groups, which people type or leave out.
-  const trackingNumbers = Object.values(JSON.parse(row.tracking ?? '{}') as Record<string, Tracking>)
+  const trackingTexts = Object.values(JSON.parse(row.tracking ?? '{}') as Record<string, Tracking>)
     .flatMap(listTrackingNumbers)
-    .map((text) => fold(text).replaceAll(/\s/g, ''))
+    .map(fold)
+  const trackingNumbers = trackingTexts.map((text) => text.replaceAll(/\s/g, ''))
+  const items = fold(lines.flatMap(({ title, sku }) => [title, sku]).join('\n'))
 
-  const keys = new Map(findMentions(`${staffNotes}\n${notes}`).map((key) => [key, true]))
+  // A tracking field may list several numbers, and a SKU may look like an order number.
+  const lists = trackingTexts.filter((text) => /\W/.test(text))
+  const mentions = new Set([
+    ...findMentions([staffNotes, ...lists, notes].join('\n')),
+    ...findOrderNumbers(items),
+  ])
+  const keys = new Map([...mentions].slice(0, mentionsMax).map((key) => [key, true]))
   for (const key of trackingNumbers.filter(isKey)) keys.set(key, false)
   // Most addresses need no key, because `order_contacts_by_email` has them in the same form.
   const { email = '' } = contact
@@ -106,7 +130,7 @@ export function computeEntry(reader: Reader, index: LogIndex): IndexEntry {
   return {
     contact: foldContact(contact),
     details: [notes, ...trackingNumbers].join('\n'),
-    goods: fold([number, staffNotes, ...lines.flatMap(({ title, sku }) => [title, sku])].join('\n')),
+    goods: [fold(number ?? ''), staffNotes, items].join('\n'),
     keys,
   }
 }

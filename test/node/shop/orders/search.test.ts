@@ -112,6 +112,16 @@ test.each([0, 3, samples.length])('a search has the same results with %i orders 
   ])
 })
 
+test.for<[string, Partial<OrderRecord>]>([
+  ['ann@x.test', { note: 'For “ann@x.test”...' }],
+  ['ann@x.test', { note: "For 'ann@x.test'" }],
+  ['S-000001', { staffMetadata: { case: 'RMA-S-000001' } }],
+  ['S000001', { lines: [intentLine('S000001', 1, 1)] }],
+  ['1Z9990001', { tracking: { 1: { tracking: '1Z9990001, 1Z9990002' } } }],
+])('the order with the key %s does not hide one with %j', ([q, fields]) => {
+  expect(search(createShop([samples[0]!, fields]), { q })).toEqual(expect.arrayContaining([1, 2]))
+})
+
 test.each(['joann@x.test', 'zoë@möbel.test', 'own@bücher.test', 'S-000002', '1Z 999 0001'])(
   'a search for %s examines one order',
   (q) => {

@@ -125,7 +125,8 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
-  const known = rows.find((row) => typed[`variant-${row}`] === variant)
+  // Another unit of a row would get its text, such as a print.
+  const known = rows.find((row) => typed[`variant-${row}`] === variant && !(`texts-${row}` in typed))
   if (known !== undefined)
     return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
   const row = Math.max(-1, ...rows) + 1

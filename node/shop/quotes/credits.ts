@@ -149,6 +149,8 @@ export function valueKept(totals: Totals, remainder: Remainder, returned: readon
     const units = remainder.quantities[line]!
     const value = remainder.values[line]!
     const kept = units - (returned[line] ?? 0)
+    // Units that have left may have had a discount, whose rounding must not reach those at the full price.
+    if (value === scale(amount, units, quantity)) return scale(amount, kept, quantity)
     const price = (count: number): number => scale(amount - discount, count, quantity)
     const reduction = price(units) - value
     const share = Math.sign(reduction) * scale(Math.abs(reduction), kept, units)

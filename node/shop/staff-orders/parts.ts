@@ -33,6 +33,8 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
 /** Units of an order's line that a draft's line takes over. */
 type Claim = { readonly origin: number; readonly units: number }
 
+const sumUnits = (claims: readonly Claim[]): number => sum(claims.map(({ units }) => units))
+
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
 /** Returns whether a variant is a size or color of a line's product. */
@@ -61,9 +63,14 @@ export function countReplaced({ edit, exchange }: Draft, order: OrderRecord): re
 /**
  * Returns the units that each line of a draft takes over. One that names no line takes those of its variant,
  * and then those of its product that no other line has.
+ * @param replaced The units of each of the order's lines that can be taken.
  */
-function claimUnits({ variants }: OrderRows, draft: Draft, order: OrderRecord): Claim[][] {
-  const replaced = countReplaced(draft, order)
+function claimUnits(
+  { variants }: OrderRows,
+  draft: Pick<Draft, 'lines'>,
+  order: OrderRecord,
+  replaced: readonly number[],
+): Claim[][] {
   const free = [...replaced]
   const claims = draft.lines.map((): Claim[] => [])
   const claim = (
@@ -71,7 +78,7 @@ function claimUnits({ variants }: OrderRows, draft: Draft, order: OrderRecord): 
   ): void => {
     for (const [row, wanted] of draft.lines.entries()) {
       const own = claims[row]!
-      let missing = wanted.quantity - sum(own.map(({ units }) => units))
+      let missing = wanted.quantity - sumUnits(own)
       for (const origin of wanted.line === undefined ? free.keys() : [wanted.line]) {
         const units = Math.min(missing, free[origin] ?? 0)
         if (units === 0 || !fits(wanted, origin, own.length === 0)) continue
@@ -128,7 +135,7 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
       shared[parts.indexOf(part)] = {
         ...part,
         given: discounts[at]! - reductions[at]!,
-        reduction: reductions[at]!,
+        reduction: part.reduction + reductions[at]!,
       }
   }
   return shared
@@ -171,6 +178,57 @@ function listRemoved(order: OrderRecord): Line[] {
     : getCurrent(getOrderAtRevision(order, last)).lines.filter(({ variant }) => !kept.has(variant))
 }
 
+/** Returns the units of each line that an edit with `keepsLines` has removed, and not moved to another. */
+function countDropped(tables: OrderRows, before: OrderRecord, after: OrderRecord): number[] {
+  const { quantities } = getRemainder(before)
+  const byText = Map.groupBy(getCurrent(before).lines, ({ metadata }) => JSON.stringify(metadata))
+  const lines = getCurrent(after).lines.map(({ variant, quantity, line, metadata }) => {
+    if (line < quantities.length) return { variant, quantity, line }
+    const [source, other] = byText.get(JSON.stringify(metadata)) ?? []
+    const isMoved = source !== undefined && other === undefined && isSameProduct(tables, variant, source)
+    return { variant, quantity, line: isMoved ? source.line : undefined }
+  })
+  const claims = claimUnits(tables, { lines }, before, quantities).flat()
+  return quantities.map((units, line) => units - sumUnits(claims.filter(({ origin }) => origin === line)))
+}
+
+const sumReductions = (order: OrderRecord): number =>
+  sum(getCurrent(order).quote.lines.map(({ reduction = 0 }) => reduction))
+
+/**
+ * Returns the units that each line of an edit adds in the place of those that the last edit has removed. They
+ * continue their old line, and get its text and what staff had taken off it.
+ */
+function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claims: readonly Claim[][]) {
+  const { history, lineMetadata } = order
+  const last = history.findLastIndex(isStaffEdit)
+  if (draft.edit === undefined || history[last]?.credit === undefined) return claims.map(() => [])
+  const before = { ...getOrderAtRevision(order, last), lineMetadata }
+  const after = { ...getOrderAtRevision(order, last + 1), lineMetadata }
+  const old = getCurrent(before)
+  const lines = draft.lines.map((one, row) => ({ ...one, quantity: one.quantity - sumUnits(claims[row]!) }))
+  // A reduction that has moved to another line must not be given twice.
+  let lost = Math.max(0, sumReductions(before) - sumReductions(after))
+  return claimUnits(tables, { lines }, before, countDropped(tables, before, after)).map((own) =>
+    own.map(({ origin, units }) => {
+      const index = old.lines.findIndex(({ line }) => line === origin)
+      const { quantity, reduction: whole = 0 } = old.quote.lines[index]!
+      const reduction = Math.min(lost, Math.ceil((whole * units) / quantity))
+      lost -= reduction
+      return { origin, units, reduction }
+    }),
+  )
+}
+
+/** Returns whether an edit removes a line's text or reduction, which its undo would need. */
+export function dropsTerms(order: OrderRecord, parts: readonly Part[]): boolean {
+  const { lines, quote } = getCurrent(order)
+  return lines.some(({ line, quantity, metadata }, index) => {
+    const taken = sum(parts.map((part) => (part.origin === line ? part.taken : 0)))
+    return quote.lines[index]!.reduction ? taken < quantity : taken === 0 && metadata !== undefined
+  })
+}
+
 /**
  * Returns the first part of each line of a draft, and then all further ones. Units leave their line if their
  * variant, price or tax changes. Those that have shipped keep their price and tax.
@@ -186,7 +244,9 @@ export function listParts(
   const shipped = countReturnable(order)
   const removed = draft.edit === undefined ? [] : listRemoved(order)
   const continued = new Set<number>()
-  const parts = claimUnits(tables, draft, order).flatMap((claims, row) => {
+  const claimsByRow = claimUnits(tables, draft, order, countReplaced(draft, order))
+  const dropped = claimDropped(tables, draft, order, claimsByRow)
+  const parts = claimsByRow.flatMap((claims, row) => {
     const wanted = draft.lines[row]!
     const toPart = (origin: number, quantity: number): Part => {
       const old = order.lines[origin]
@@ -209,10 +269,13 @@ export function listParts(
         { ...part, quantity: units - staying, taken: units - staying },
       ]
     })
-    const added = wanted.quantity - sum(claims.map(({ units }) => units))
-    return [...claimed, toPart(claims.at(-1)?.origin ?? wanted.line ?? -1, added)].filter(
-      ({ quantity }) => quantity > 0,
-    )
+    const restored = dropped[row]!.map(({ origin, units, reduction }) => ({
+      ...toPart(origin, units),
+      reduction,
+    }))
+    const all = [...claims, ...dropped[row]!]
+    const added = toPart(all.at(-1)?.origin ?? wanted.line ?? -1, wanted.quantity - sumUnits(all))
+    return [...claimed, ...restored, added].filter(({ quantity }) => quantity > 0)
   })
   const rows = Array.from(Map.groupBy(withShares(order, parts), ({ row }) => row).values(), (own) =>
     isTaxedAnew && own[0]!.staying > 0 ? [own[0]!, ...join(own.slice(1))] : join(own),

@@ -22,7 +22,7 @@ import { allocate, parsePercent, scale, sum, wholePercent } from '../quotes/roun
 import { computeTotals, sumGross, totalsSchema, type Totals } from '../quotes/totals.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
-import { listParts, type Part } from './parts.ts'
+import { dropsTerms, listParts, type Part } from './parts.ts'
 
 /** A draft with its prices. */
 export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem'> & {
@@ -297,7 +297,8 @@ function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<t
 
 /**
  * Prices a draft with a code of its own. It changes nothing. An edit replaces its order's lines, unless a
- * credit, a shipment or a parcel that is being packed refers to them. It costs the same either way.
+ * credit, a shipment or a parcel that is being packed refers to them, or its undo would. It costs the same
+ * either way.
  */
 export function priceDraft(
   tables: OrderRows,
@@ -309,7 +310,7 @@ export function priceDraft(
   const edited = getEdited(subject)
   const isNamed =
     edited && listCurrentEntries(edited).some((entry) => (entry.credit ?? entry.lines) !== undefined)
-  if (edited !== null && (isNamed || edited.packedAt !== undefined))
+  if (edited !== null && (isNamed || edited.packedAt !== undefined || dropsTerms(edited, rest.parts)))
     return { ...rest, ...amend(edited, priced) }
   const added = wanted.taxes.filter(({ rate }) => start.taxes.every((one) => one.rate !== rate))
   const totals = restate(

@@ -98,7 +98,11 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   const standing = related.flatMap(listExchanges).flatMap((one) => (one.isVoided ? [] : one.order))
   for (const one of related) if (!isSale(one.status) && standing.includes(one.id)) count(one, 1)
   const orderedUnits = sumUnits(listHeld(getOrdered(ordered ?? owner)))
-  const missing = Math.min(gone.quantity, orderedUnits - units)
+  // What exchanges have added before the refund does not take the place of the refunded units.
+  const earlier = ordered ? listExchanges(ordered).map((one) => one.order) : []
+  const exchanges = related.filter(({ id }) => earlier.includes(id) && standing.includes(id))
+  const held = ordered ? [ordered, ...exchanges.map(getOrdered)].flatMap(listHeld) : []
+  const missing = Math.min(gone.quantity, Math.max(orderedUnits, sumUnits(held)) - units)
   return missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity) : 0
 }
 

@@ -7,6 +7,8 @@ import { prices, type Items } from '../../../fixtures/ledger-shop.ts'
 
 /** The units of one variant that an order still charges for. `value` includes tax. */
 type Line = { units: number; shipped: number; value: number }
+/** A unit that has left its line, and its value. */
+type Unit = { name: string; each: number }
 
 const sizes = ['S', 'M']
 const sum = (amounts: Iterable<number>): number => [...amounts].reduce((total, amount) => total + amount, 0)
@@ -23,6 +25,8 @@ export class ModelOrder {
   taken = 0
   /** The units of each variant that left although they were not to ship. */
   readonly overshipped = new Map<string, number>()
+  /** The units that the last edit has removed. The next one can put them back. */
+  #removed: Unit[] = []
   readonly #isNet: boolean
   readonly #share: (name: string) => number
 
@@ -66,7 +70,7 @@ export class ModelOrder {
   }
 
   /** Adds units. New lines of a size take over the value of the `gone` units of that size or the other. */
-  add(items: Items, gone: { name: string; each: number }[] = []): void {
+  add(items: Items, gone: Unit[] = []): void {
     for (const [name, units] of Object.entries(items)) {
       const isNew = !this.lines.has(name)
       const line = this.lines.getOrInsert(name, { units: 0, shipped: 0, value: 0 })
@@ -106,14 +110,19 @@ export class ModelOrder {
       const each = units > 0 ? this.remove(name, units) : 0
       return Array.from({ length: Math.max(0, units) }, () => ({ name, each }))
     })
-    this.add(added, gone)
+    if (gone.length + sum(Object.values(added)) === 0) return
+    const earlier = this.#removed.toSorted((one, other) => (added[other.name] ?? 0) - (added[one.name] ?? 0))
+    const free = [...gone, ...earlier]
+    this.add(added, free)
+    this.#removed = gone.filter((unit) => free.includes(unit))
     this.addGoodwill(0)
   }
 
   /** Returns whether these units of a variant would all be worth the same, and so make one line. */
   isOneLine(name: string, count: number): boolean {
     if (count === 1 && !this.lines.has(name)) return true
-    return [...this.lines]
+    const removed = this.#removed.map((unit) => [unit.name, { units: 1, value: unit.each }] as const)
+    return [...this.lines, ...removed]
       .filter(([one]) => one === name || [one, name].every((size) => sizes.includes(size)))
       .every(([one, { units, value }]) => Math.abs(value / units - this.#getListed(one)) < 0.001)
   }

@@ -345,7 +345,7 @@ export class Story {
     const record = (): void => {
       const after = this.shop.get(order.id)
       // An order of which everything was credited and refunded stays ended.
-      const isReopened = after.history[order.history.length]?.status === 'reopened'
+      const isReopened = after.history.slice(order.history.length).some(({ status }) => status === 'reopened')
       if (isReopened) model.isCancelled = false
       const kept = model.lines.get(variant)
       const isOpen = isOpenStatus(order.status) || isReopened

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
@@ -150,7 +151,10 @@ describe('an edit', () => {
     const engraved = (name: string) => ({ ...lamps(1), metadata: { engraving: name } })
     const { id } = await create({ lines: [engraved('Ada'), engraved('Bob')] })
     await edit(id, { lines: [shades(1), { ...lamps(1), line: 1 }] })
-    expect(get(id).lineMetadata).toEqual([null, { engraving: 'Bob' }])
+    expect(getCurrent(get(id)).lines.map(({ variant, metadata }) => [variant, metadata])).toEqual([
+      [lamp, { engraving: 'Bob' }],
+      [shade, undefined],
+    ])
   })
 
   test('takes the home tax off an export only once', async () => {

@@ -23,6 +23,8 @@ export class ModelOrder {
   /** The money that arrived, less what left, and the part of the latter that the shop had no say in. */
   held = 0
   taken = 0
+  /** What banks have taken back, less what has arrived since. */
+  chargedBack = 0
   /** The units of each variant that left although they were not to ship. */
   readonly overshipped = new Map<string, number>()
   /** The units that the last edit has removed. The next one can put them back. */
@@ -47,6 +49,11 @@ export class ModelOrder {
   /** Returns an amount that staff enter for a variant or the shipping, with tax. */
   toGross(amount: number, name = 'shipping'): number {
     return this.#isNet ? amount * (name === 'book' ? 1.07 : 1.19) : amount
+  }
+
+  /** Below 0, `amount` is money that has arrived. */
+  addChargeback(amount: number): void {
+    this.chargedBack = Math.max(0, this.chargedBack + amount)
   }
 
   addGoodwill(amount: number): void {

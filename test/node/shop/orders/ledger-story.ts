@@ -159,6 +159,7 @@ export class Story {
     if (name === 'pay') {
       const record = (): void => {
         model.held += amount
+        model.addChargeback(-amount)
         manual.push({ order: order.id, key, amount })
       }
       return { commands: transition(scene, { to: 'paid', amount }), isFact: true, record }
@@ -169,7 +170,9 @@ export class Story {
       const record = (): void => {
         manual.splice(manual.indexOf(payment), 1)
         model.held -= payment.amount
-        if (name === 'chargeBack') model.taken += payment.amount
+        if (name === 'voidPayment') return
+        model.taken += payment.amount
+        model.addChargeback(payment.amount)
       }
       if (name === 'voidPayment')
         return { commands: transition(scene, { to: 'payment-voided', reference: payment.key }), record }
@@ -224,6 +227,7 @@ export class Story {
       } as const
       const record = (): void => {
         model.held += amount
+        model.addChargeback(-amount)
         stripe.push({ order, key, amount })
       }
       return { commands: [{ kind: 'payment.session', order, session }], isFact: true, record }
@@ -265,7 +269,8 @@ export class Story {
       } as const
       const record = (): void => {
         move(found.amount)
-        if (due >= 0) model.addGoodwill(Math.max(0, found.amount - due))
+        const surplus = due + model.chargedBack
+        if (surplus >= 0) model.addGoodwill(Math.max(0, found.amount - surplus))
       }
       return {
         commands: [{ kind: 'payment.refunds', order, payment, refunds: [refund] }],
@@ -276,7 +281,9 @@ export class Story {
     const status = name === 'winDispute' ? 'won' : 'lost'
     const disputes = [{ id: payment, payment, amount: found.amount, status, reason: '' } as const]
     const record = (): void => {
-      move(status === 'won' ? -found.amount : found.amount)
+      const taken = status === 'won' ? -found.amount : found.amount
+      move(taken)
+      model.addChargeback(taken)
       if (status === 'lost') lost.push(found)
     }
     return { commands: [{ kind: 'payment.disputes', order, disputes }], isFact: true, record }

@@ -58,9 +58,9 @@ export function listDeclaredKeys(
   return keys.length === 0 ? undefined : keys
 }
 
-/** Keeps only the declared fields that hold no words of the shopper, such as a checked box or a day. */
-export function omitFreeText(shop: FieldContext, place: Place, metadata: Metadata = {}): Metadata {
-  const kept = listFields(shop, place).filter(
+/** Keeps only the checkout's fields that hold no words of the shopper, such as a checked box or a day. */
+export function omitFreeText(shop: FieldContext, metadata: Metadata = {}): Metadata {
+  const kept = listFields(shop, 'checkout').filter(
     ({ key, isFreeText, check }) =>
       !isFreeText && key in metadata && check(shop.i18n, metadata[key]!) === null,
   )

@@ -37,6 +37,7 @@ import {
   listTrackingNumbers,
   type Shipment,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import type { Metadata } from '../../../../node/util/metadata.ts'
 import { noPrimary } from '../../../../node/util/timing.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -53,7 +54,7 @@ import {
   formatZonedTime,
 } from '../../../core/ui/mail/content.ts'
 import { recipientLines } from '../../addresses/billing.ts'
-import { omitFreeText } from '../../carts/fields.ts'
+import { listFields, omitFreeText } from '../../carts/fields.ts'
 import { listMetadata } from '../../carts/metadata.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
@@ -185,7 +186,7 @@ const paid: Compose = (shop, order, number) => {
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]
-  // The confirmation has left out what the shopper typed.
+  // The confirmation may have left out what the shopper typed.
   const { lines } = getCurrent(order)
   const hasDetails = lines.some((line) => listMetadata(shop, line).length > 0)
   return {
@@ -372,15 +373,29 @@ function refused(shop: AppContext, order: OrderRecord): Content {
   }
 }
 
+/** Matches what a mail client turns into a link: a URL, a domain, an e-mail address or a phone number. */
+const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\d[\s()./-]{0,3}){9}/u
+
+function omitLinks(shop: AppContext, metadata: Metadata): Metadata {
+  // The key of a declared field looks like a domain, but its label is shown instead.
+  const declared = new Set(listFields(shop, 'line').map(({ key }) => key))
+  const hasLink = (text: string): boolean =>
+    linkPattern.test(text.normalize('NFKC').replaceAll(/\p{Cf}/gu, ''))
+  const kept = Object.entries(metadata).filter(
+    ([key, value]) => !hasLink(value) && (declared.has(key) || !hasLink(key)),
+  )
+  return Object.fromEntries(kept)
+}
+
 /**
  * Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was
- * typed for an item or at checkout.
+ * typed at checkout. An item's text stays unless it has a link, because buyers check a print before they pay.
  */
 function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }
   for (const field of orderDetailFields) delete rest[field]
-  rest.metadata = omitFreeText(shop, 'checkout', order.metadata)
-  rest.lineMetadata = order.lineMetadata?.map((metadata) => metadata && omitFreeText(shop, 'line', metadata))
+  rest.metadata = omitFreeText(shop, order.metadata)
+  rest.lineMetadata = order.lineMetadata?.map((metadata) => metadata && omitLinks(shop, metadata))
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 

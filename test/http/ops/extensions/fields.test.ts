@@ -42,8 +42,9 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
   await shopper.send('/checkout', { 'metadata[gift.message]': 'Enjoy <it>' })
   const [confirmation] = await readMails(app)
   const [copy] = await readMails(app, 'merchant')
-  // Anybody can order in a stranger's name, so the texts wait for the e-mail about the payment.
-  expect(confirmation!.text).not.toMatch(/Enjoy|Name tag/)
+  // Anybody can order in a stranger's name, so the message waits for the e-mail about the payment.
+  expect(confirmation!.text).not.toContain('Enjoy')
+  expect(confirmation!.text).toContain('Name tag: Bo')
   const id = /\/orders\/(\w+)/.exec(shopper.path)![1]!
   expect((await editOrder(app, id, [{ sku: 'SHIRT-M', quantity: 1 }])).json).toMatchObject({
     metadata: { 'gift.message': 'Enjoy <it>' },
@@ -62,7 +63,7 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
     for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
 })
 
-test('e-mails repeat what was typed once the order is paid, also for an edit and an exchange', async () => {
+test('e-mails repeat a typed link only once the order is paid, also for an edit and an exchange', async () => {
   const app = await mailingShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { metadata: { ...ink, 'test.text': 'Zzz', 'Win at': 'spam.example' } })
   const id = String((await buyer.order({ metadata: agreed })).json['id'])
@@ -71,9 +72,9 @@ test('e-mails repeat what was typed once the order is paid, also for an edit and
       .at(-1)!
       .text.match(/Crimson|Zzz|spam|Agreed/g)
       ?.toSorted()
-  expect(await readLast()).toEqual(['Agreed', 'Crimson'])
+  expect(await readLast()).toEqual(['Agreed', 'Crimson', 'Zzz'])
   await editOrder(app, id, [{ sku: 'SHIRT-M', quantity: 1 }])
-  expect(await readLast()).toEqual(['Agreed', 'Crimson'])
+  expect(await readLast()).toEqual(['Agreed', 'Crimson', 'Zzz'])
   await callAdmin(app, 'PATCH', `orders/${id}`, { status: 'paid', reference: 'a' })
   await editOrder(app, id, [{ sku: 'SHIRT-S', quantity: 1 }])
   expect(await readLast()).toEqual(['Agreed', 'Crimson', 'Zzz', 'spam'])
@@ -83,6 +84,18 @@ test('e-mails repeat what was typed once the order is paid, also for an edit and
     'idempotency-key': 'a',
   })
   expect({ status, mail: await readLast() }).toEqual({ status: 201, mail: ['Crimson', 'Zzz', 'spam'] })
+})
+
+test.for([
+  ['A. & B. 24.12.2026', true],
+  ['https://spam.example', false],
+  ['ann@example.com', false],
+  ['192.0.2.1', false],
+  ['+1 (202) 555-0100', false],
+] as const)('the print %s is in the confirmation of an unpaid order: %s', async ([print, isShown]) => {
+  const app = await mailingShop()
+  await (await newBuyer(app, { metadata: { print } })).order({})
+  expect((await readMails(app))[0]!.text.includes(`: ${print}`)).toBe(isShown)
 })
 
 test('every way in refuses an invalid value', async () => {

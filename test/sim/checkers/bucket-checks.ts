@@ -156,10 +156,18 @@ export class BucketChecker {
           `P24: a restore through entry ${index} differs from the committed log in ${different.join(', ')}`,
         )
     }
+    this.checkShipped()
+  }
+
+  /** Checks that every entry that has reached the bucket is in the committed log. */
+  checkShipped(): void {
+    const committed = this.#invariants.listCommitted()
     const wrong = this.#shipped.find(
       (entry) => !isDeepStrictEqual(entry, entrySchema.safeParse(committed[entry.index - 1]).data),
     )
     if (wrong !== undefined)
-      cluster.violation(`P24: entry ${wrong.index} of term ${wrong.term} was shipped, but not committed`)
+      this.#cluster.violation(
+        `P24: entry ${wrong.index} of term ${wrong.term} was shipped, but not committed`,
+      )
   }
 }

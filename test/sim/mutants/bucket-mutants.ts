@@ -32,6 +32,8 @@ const isolatedWriter: Scenario = {
     simulation.isolate(primary)
     void simulation.shop.reprice(variant)
     await cluster.runFor(shippingMs)
+    // A cluster whose bucket has such an entry may never settle, so don't leave this to the end.
+    checker.checkShipped()
     await checker.restore()
     cluster.network.heal()
     await simulation.settle()
@@ -74,10 +76,7 @@ export const bucketMutants: readonly Mutant[] = [
   {
     name: 'the writer ships entries that are not committed',
     scenario: isolatedWriter,
-    violation: new RegExp(
-      String.raw`P24: a restore (has entry \d+, which is not committed|.* differs from the committed log)|` +
-        'another history',
-    ),
+    violation: /P24: entry \d+ of term \d+ was shipped, but not committed/,
     apply: () => mutate(bucketContext, 'findEndIndex', (_find, { log }) => log.lastIndex()),
   },
   {

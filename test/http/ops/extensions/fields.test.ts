@@ -63,7 +63,7 @@ test('the gift example reaches the pages, the slip, the e-mails and the API, acr
     for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
 })
 
-test('e-mails repeat a typed link only once the order is paid, also for an edit and an exchange', async () => {
+test('e-mails repeat a typed link only after a payment, also for an edit and an exchange', async () => {
   const app = await mailingShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { metadata: { ...ink, 'test.text': 'Zzz', 'Win at': 'spam.example' } })
   const id = String((await buyer.order({ metadata: agreed })).json['id'])

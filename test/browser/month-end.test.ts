@@ -44,7 +44,8 @@ describe('the month-end page', needs(chromium), () => {
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width)
       const [file] = await Promise.all([page.waitForEvent('download'), page.click('text=Download ZIP')])
       const names = Object.keys(unzipSync(readFileSync(await file.path())))
-      expect(names.filter((name) => name.endsWith('.pdf')).length).toBe(9)
+      // Five invoices, the return's credit note, and two documents for the reissue.
+      expect(names.filter((name) => name.endsWith('.pdf')).length).toBe(8)
       expect(errors).toEqual([])
     },
   )

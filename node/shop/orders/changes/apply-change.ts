@@ -99,23 +99,29 @@ function withMarks(order: OrderRecord): OrderRecord {
   return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
+const isEdited = ({ history }: OrderRecord): boolean => history.at(-1)!.status === 'edited'
+
 /**
  * Stores a changed order with its events, its stock and its documents, and returns it. It appends no further
  * entry.
+ * @param awaitsEdit The order's items are about to change, so they get no invoice.
  */
 function recordChange(
   tables: OrderRows,
   before: OrderRecord,
   given: OrderRecord,
   { index, atMs }: EntryPosition,
+  awaitsEdit = false,
 ): OrderRecord {
   const changed = withInvoicedRevision(tables, withMarks(given))
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isRevived = isSale(status) && !isSale(before.status)
+  const followsOffset = isEdited(changed) && changed.history.at(-2)!.exchange !== undefined
+  const isSettled = status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))
   const isBillable =
     ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
-    (status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))))
+    (isSettled && !awaitsEdit && (status !== before.status || followsOffset))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // A credit note needs the number of its invoice.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
@@ -163,7 +169,10 @@ export function settleExchanges(
       amount: Math.abs(amount),
       exchange: { order: other, number: read(other).number! },
     }
-    storeChange(tables, before, withHistory(before, [...before.history, entry]), position)
+    const after = withHistory(before, [...before.history, entry])
+    const awaitsEdit = expected.some((one) => one.id === id && isEdited(one))
+    if (awaitsEdit) recordChange(tables, before, after, position, true)
+    else storeChange(tables, before, after, position)
   }
   const readExpected = withVersions(read, expected)
   for (const { exchange, amount } of planOffsets(readExpected, readExpected(order.id))) {

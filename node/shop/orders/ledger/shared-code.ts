@@ -64,6 +64,13 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   })
 }
 
+/** Returns the covered lines that an order had at an instant, or had when it was canceled before that. */
+function listHeldAt(order: OrderRecord, instant: string): HeldLine[] {
+  const revision = order.history.findIndex(({ at }) => at > instant)
+  if (revision === 0) return []
+  return listHeld(revision < 0 ? order : getOrderAtRevision(order, revision))
+}
+
 /** Returns the indexes of the history entries that credit units without an edit or an exchange. */
 function listRefunds({ history }: OrderRecord): number[] {
   return omitVoided(history).flatMap(({ status, credit, exchange }, index) =>
@@ -78,32 +85,39 @@ function listRefunds({ history }: OrderRecord): number[] {
 function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): number {
   const owner = findCodeOwner(read, order)
   const related = listRelated(read, order).filter((one) => findCodeOwner(read, one).id === owner.id)
-  const gone = { quantity: 0, given: 0 }
-  const count = (version: OrderRecord, sign: number): void => {
-    for (const { quantity, given } of listHeld(version)) {
-      gone.quantity += sign * quantity
-      gone.given += sign * given
-    }
-  }
-  let ordered: OrderRecord | undefined
-  for (const one of related)
-    for (const index of listRefunds(one)) {
-      const before = getOrderAtRevision(one, index)
-      if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
-      if (one.id === owner.id) ordered ??= before
-      count(before, 1)
-      count(getOrderAtRevision(one, index + 1), -1)
-    }
-  // A canceled exchange whose return stands is a refund too.
   const standing = related.flatMap(listExchanges).flatMap((one) => (one.isVoided ? [] : one.order))
+  const counted = related.filter(({ id }) => id === owner.id || standing.includes(id))
+  const refunds = related
+    .flatMap((one) => listRefunds(one).map((index) => ({ one, index, at: one.history[index]!.at })))
+    .sort((first, second) => Date.parse(first.at) - Date.parse(second.at))
+  const gone = { quantity: 0, given: 0 }
+  /** The number of units with which nothing is gone. */
+  let wholeUnits = sumUnits(listHeld(getOrdered(owner)))
+  const count = (version: OrderRecord, sign: number): void => {
+    const held = listHeld(version)
+    gone.quantity += sign * sumUnits(held)
+    gone.given += sign * sumGiven(held)
+  }
+  const replace = (heldUnits: number): void => {
+    const missing = Math.max(0, Math.min(gone.quantity, wholeUnits - heldUnits))
+    gone.given = missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity) : 0
+    gone.quantity = missing
+  }
+  for (const { one, index, at } of refunds) {
+    const before = getOrderAtRevision(one, index)
+    if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
+    const others = counted.filter((other) => other !== one).flatMap((other) => listHeldAt(other, at))
+    // Units that were added before a refund take the place only of those that earlier refunds took.
+    const heldUnits = sumUnits([...listHeld(before), ...others])
+    replace(heldUnits)
+    wholeUnits = heldUnits + gone.quantity
+    count(before, 1)
+    count(getOrderAtRevision(one, index + 1), -1)
+  }
+  // A canceled exchange whose return stands is a refund too.
   for (const one of related) if (!isSale(one.status) && standing.includes(one.id)) count(one, 1)
-  const orderedUnits = sumUnits(listHeld(getOrdered(ordered ?? owner)))
-  // What exchanges have added before the refund does not take the place of the refunded units.
-  const earlier = ordered ? listExchanges(ordered).map((one) => one.order) : []
-  const exchanges = related.filter(({ id }) => earlier.includes(id) && standing.includes(id))
-  const held = ordered ? [ordered, ...exchanges.map(getOrdered)].flatMap(listHeld) : []
-  const missing = Math.min(gone.quantity, Math.max(orderedUnits, sumUnits(held)) - units)
-  return missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity) : 0
+  replace(units)
+  return gone.given
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { LedgerShop, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
 import { variantId } from '../../../fixtures/stores.ts'
@@ -56,12 +57,33 @@ test('a code that was removed leaves no cent on the units that stay', () => {
   }
 })
 
-test('an undone exchange does not bring back the share of a code that a refund has taken', () => {
+test.for([
+  'exchange refund',
+  'refund exchange refund',
+  'refund refund exchange refund',
+  'exchange refund-there',
+  'refund exchange refund-there',
+  'exchange refund-there exchange refund',
+  'exchange refund exchange refund-there',
+])('an undone exchange does not bring back the share of a code that a refund has taken: %s', (steps) => {
   const shop = new LedgerShop()
-  const id = shop.change(shop.create({ S: 3 }, { discountCode: 'TEN' }), 'paid', 'shipped')
-  const first = shop.exchange(id, { mug: 3 })
-  shop.change(id, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
-  const before = shop.balance(id) + shop.balance(first)
+  const id = shop.change(shop.create({ S: 5 }, { discountCode: 'TEN' }), 'paid', 'shipped')
+  const ids = [id]
+  for (const step of steps.split(' ')) {
+    if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
+    else shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+  }
+  const sumBalances = () => sum(ids.map((one) => shop.balance(one)))
+  const before = sumBalances()
   shop.change(shop.exchange(id, { XL: 1 }), { to: 'cancelled', voidsReturn: true })
-  expect(shop.balance(id) + shop.balance(first)).toBe(before)
+  expect(sumBalances()).toBe(before)
+})
+
+test('an offset that an edit draws does not invoice the items from before the edit', () => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ S: 1 }), 'paid', 'shipped')
+  shop.change(id, { to: 'credited', amount: shop.get(id).total })
+  const exchange = shop.exchange(id, { S: 1 })
+  shop.edit(exchange, { S: 1, mug: 1 })
+  expect(shop.listDocuments(exchange)).toMatchObject([{ kind: 'invoice', total: shop.get(exchange).total }])
 })

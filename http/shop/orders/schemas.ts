@@ -63,7 +63,8 @@ export const orderFilterQuery = z.object({
       'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. ' +
         'An order with `holds` is only in `on-hold` and `any`. ' +
         '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
-        'canceled and refunded ones that are disputed or overshipped, or have a repayment due',
+        'canceled and refunded ones that are disputed or overshipped, or have a repayment due or a ' +
+        'possible duplicate',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),

@@ -4,7 +4,8 @@ import type { MemberId, UserId } from '../../util/ids.ts'
 export type UserData = {
   /**
    * Reads a quorum of the user's replicas. Called before the user is served. An earlier read suffices once
-   * `stalls.pending` has resolved, unless `mayHaveMovedSince` holds.
+   * `stalls.pending` has resolved, unless `mayHaveMovedSince` holds. It may return early once this node is no
+   * longer the home server.
    */
   activate(user: UserId): Promise<void>
   /** Prepares to serve a new user, who has no data to read from the replicas. */

@@ -31,6 +31,8 @@ export class CartActivation {
   readonly #active = new LruMap<UserId, Activation>(activeCartsMax)
   readonly #activating = new Map<UserId, Promise<void>>()
   readonly #incomplete = new Set<UserId>()
+  /** Wakes the callers of `activateWhileHome`. */
+  readonly #deactivations = new Map<UserId, PromiseWithResolvers<void>>()
   /** Emitted after each quorum read on the home server, whether or not it reached the quorum. */
   readonly activated = new Emitter<[user: UserId]>()
 
@@ -68,6 +70,7 @@ export class CartActivation {
   }
 
   deactivate(user: UserId): void {
+    this.#deactivations.get(user)?.resolve()
     this.#active.delete(user)
     this.#incomplete.delete(user)
   }
@@ -92,6 +95,18 @@ export class CartActivation {
       await this.refresh(user)
       if (!homes.isHome(user)) return
     }
+  }
+
+  /**
+   * Like `activate`, but returns as soon as the read reveals a newer home server, so that a request can go
+   * there without waiting for unreachable replicas. The read itself goes on.
+   */
+  async activateWhileHome(user: UserId): Promise<void> {
+    const activation = this.activate(user)
+    if (!this.#activating.has(user)) return await activation
+    const { promise } = this.#deactivations.getOrInsertComputed(user, () => Promise.withResolvers())
+    await Promise.race([activation, promise]).finally(() => this.#deactivations.delete(user))
+    if (this.#context.homes.isHome(user)) await activation
   }
 
   /** Reads the cart from a quorum, even if it is active. Concurrent calls share one read. */

@@ -141,7 +141,7 @@ export class CartService {
       },
     })
     context.homes.attach({
-      activate: (user) => this.#activation.activate(user),
+      activate: (user) => this.#activation.activateWhileHome(user),
       activateNew: (user) => this.#activation.activateNew(user),
       deactivate: (user) => this.#onDeactivated(user),
       transfer: (user, to) => this.#replication.transfer(user, to),

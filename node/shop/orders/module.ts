@@ -145,6 +145,15 @@ export const ordersModule = defineModule({
         CREATE INDEX order_keys_by_word ON order_keys (word, is_mention);
         CREATE TABLE uninvoiced_orders (log_index INTEGER PRIMARY KEY);`,
       },
+      {
+        additive: `DROP INDEX unresolved_orders;
+        CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
+          WHERE status IN ('shipped', 'cancelled', 'refunded')
+          AND (json_extract(json, '$.payment') = 'repayment-due'
+            OR instr(json_extract(json, '$.holds'), 'disputed')
+            OR instr(json_extract(json, '$.holds'), 'overshipped')
+            OR instr(json_extract(json, '$.holds'), 'possible-duplicate'));`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (

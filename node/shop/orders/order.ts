@@ -99,7 +99,7 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
  * others by their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and
  * `to-ship` the rest. `shipped-unpaid` has the orders that have shipped, and of which only the payment is
  * open. `unresolved` has those that are no longer open, but are disputed or overshipped, or have a repayment
- * due.
+ * due or a possible duplicate.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -119,7 +119,7 @@ export type OpenOrders = z.infer<typeof openOrdersSchema>
  * `disputed`: a dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all
  * its items are credited, or all its money is to be refunded. `cancellation-requested`: the shopper wants to
  * cancel it, and staff must decide. `overshipped`: a parcel has left with units that the order no longer
- * had.
+ * had. `possible-duplicate`: a provider has reported a refund or chargeback that staff may have recorded too.
  */
 export const holdSchema = z.enum([
   'restored',
@@ -128,6 +128,7 @@ export const holdSchema = z.enum([
   'credited',
   'cancellation-requested',
   'overshipped',
+  'possible-duplicate',
 ])
 /** The holds that staff can end. The review has a release of its own, and `credited` is derived. */
 export const releasableHoldSchema = holdSchema.exclude(['restored', 'credited'])

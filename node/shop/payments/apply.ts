@@ -11,9 +11,9 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
 import type { TransitionBody } from '../orders/changes/order-change.ts'
-import { isInReview, putInReview } from '../orders/ledger/holds.ts'
+import { isInReview, putInReview, withHold } from '../orders/ledger/holds.ts'
 import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
-import { findByReference } from '../orders/ledger/references.ts'
+import { findByReference, listVoidable } from '../orders/ledger/references.ts'
 import {
   getOrderAtRevision,
   planRefund,
@@ -81,6 +81,20 @@ export function store(
 }
 
 /**
+ * Returns whether staff may have recorded the money that a provider now reports as gone. Without its id, only
+ * they can tell. Their amount for a chargeback may include the fee.
+ */
+function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
+  if (entry.wasPending || (entry.status !== 'refunded' && entry.status !== 'refund-requested')) return false
+  return listVoidable(order).some(({ status, amount, reference, isChargeback }) => {
+    if (status !== 'refunded') return false
+    // Of a chargeback under the dispute's id, only the difference is booked.
+    if (reference === entry.reference) return !(isChargeback && entry.isChargeback)
+    return isChargeback || amount === entry.amount
+  })
+}
+
+/**
  * Appends what the provider reports to an order. Until the shop has caught up with the provider after a
  * restore, the lost data may have had it, with its e-mail and document. An older order then returns to the
  * review, even if staff have released it.
@@ -97,7 +111,8 @@ export function appendReport(
   const isOld =
     index !== null && (orders.getHead(order.id)!.index <= index || orders.review.hasIntent(order.id))
   const named = { ...entry, ...omitUndefined({ name: source?.provider }) }
-  appendEntry(tables, isOld ? putInReview(order) : order, named, position)
+  const held = mayBeDuplicate(order, entry) ? withHold(order, 'possible-duplicate', true) : order
+  appendEntry(tables, isOld ? putInReview(held) : held, named, position)
 }
 
 /** Returns whether a session asks for what its order still needs. Otherwise it must expire. */

@@ -64,6 +64,7 @@ const holdLabels = {
   credited: msg('Fully credited'),
   'cancellation-requested': msg('Cancellation requested'),
   overshipped: msg('Overshipped'),
+  'possible-duplicate': msg('Possible duplicate'),
 } as const satisfies { [hold in Hold]: string }
 
 /**

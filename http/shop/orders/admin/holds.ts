@@ -98,6 +98,13 @@ const holdTexts = {
     ),
     msg('Let the customer keep them'),
   ],
+  'possible-duplicate': [
+    msg('Possible duplicate'),
+    msg(
+      'The payment provider has reported a refund or a chargeback, and staff have recorded one too. If both are the same money, void the one that staff recorded. Then end the hold.',
+    ),
+    msg('End hold'),
+  ],
 } as const satisfies { [hold in HoldBody['hold']]: readonly [string, string, string] }
 
 function holdCard({ id }: OrderRecord, hold: HoldBody['hold'], isWriter: boolean): Html {

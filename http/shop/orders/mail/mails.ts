@@ -352,6 +352,14 @@ const refundFailed: Compose = (shop, order, number) => {
   }
 }
 
+/** Says nothing if another refund has returned the money since, such as one that settled a dispute. */
+const draftRefundFailed: MailRule['draft'] = async (shop, event) => {
+  if (event.order === undefined) return null
+  const { order } = await shop.node.orders.get(event.order.id)
+  const isReplaced = order.history.length > event.order.history.length && getLedger(order).balance >= 0
+  return isReplaced ? null : await forOrder(refundFailed)(shop, event)
+}
+
 const reopened: Compose = (shop, order, number) => ({
   ...opening(shop.i18n, 'reopened', { number }),
   blocks: orderNow(shop, order),
@@ -467,6 +475,6 @@ export const orderMails: readonly MailRule[] = [
   { on: 'order.changed', to: 'customer', draft: forOrder(trackingChanged, refused) },
   { on: 'order.cancelled', to: 'customer', draft: forOrder(cancelled) },
   { on: 'order.refunded', to: 'customer', draft: forOrder(refunded) },
-  { on: 'order.refund-failed', to: 'customer', draft: forOrder(refundFailed) },
+  { on: 'order.refund-failed', to: 'customer', draft: draftRefundFailed },
   { on: 'order.reopened', to: 'customer', draft: forOrder(reopened) },
 ]

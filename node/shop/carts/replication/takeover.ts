@@ -67,8 +67,7 @@ export class Takeover {
     responded: Set<MemberId>,
     isComplete: () => boolean,
   ): Promise<void> {
-    const { clock, homes } = this.#context
-    const wasHome = homes.isHome(user)
+    const { clock } = this.#context
     return new Promise((resolve, reject) => {
       let isOver = false
       const end = (): void => {
@@ -81,8 +80,7 @@ export class Takeover {
       const missing = (): MemberId[] => others().filter((member) => !responded.has(member))
       const endIfDone = (): void => {
         if (isOver) return
-        // A response may name a newer home server, to which the waiting requests must go.
-        if (missing().length === 0 || (wasHome && !homes.isHome(user))) end()
+        if (missing().length === 0) end()
         else if (isComplete()) timers.push(clock.timer(this.#allDead(missing()) ? 0 : graceMs, end))
       }
       endIfDone()

@@ -1,5 +1,5 @@
 import type { OrderIntent } from '../../../../crdt/types.ts'
-import { noHome } from '../../../core/homes/retry-policy.ts'
+import { noHome, notHome } from '../../../core/homes/retry-policy.ts'
 import { initialCurrency } from '../../../util/currencies.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../../util/errors.ts'
 import type { OrderId, UserId } from '../../../util/ids.ts'
@@ -54,7 +54,7 @@ export class HomeCheckout {
    * `isRefreshed` says that the cart was read from a quorum for this request.
    */
   async checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
-    const { clock, nodeConfig } = this.#context
+    const { clock, homes, nodeConfig } = this.#context
     const id = computeOrderId(user, request.key)
     const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
     const tracked = this.#outbox.getIntents(id)
@@ -85,6 +85,7 @@ export class HomeCheckout {
       // A refusal is final, and another member may have taken over the cart without reaching this node.
       if (proposal.isRefusal && !isRefreshed) {
         await this.#carts.refresh(user)
+        if (!homes.isHome(user)) throw notHome(homes.assignment(user))
         return await this.checkOut(user, request, true)
       }
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order

@@ -150,7 +150,8 @@ const shippedUnpaidFilter: Filter = {
 
 const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
   AND (json_extract(json, '$.payment') = 'repayment-due'
-  OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'))`
+  OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped')
+  OR instr(json_extract(json, '$.holds'), 'possible-duplicate'))`
 /** All orders in the index have a number, so it lists them in log order. */
 const unresolvedFilter: Filter = {
   index: 'unresolved_orders',

@@ -198,7 +198,7 @@ test('an event without its own history entry is not told as an expiry or a new t
   ).toBeNull()
 })
 
-test('the customer is told of a refund that failed, but not of one that staff withdrew', async () => {
+test('the customer is told of a refund that failed, unless it was withdrawn or replaced', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const compose = (by: 'system' | 'admin') => {
@@ -209,6 +209,9 @@ test('the customer is told of a refund that failed, but not of one that staff wi
   expect(mailedEvents.customer).toContain('order.refund-failed')
   expectTexts((await compose('system'))?.text, 'We couldn’t return $5.00 for order S-000001')
   expect(await compose('admin')).toBeNull()
+  await app.node.orders.change(placed.id, { to: 'paid', reference: 'a' })
+  await app.node.orders.change(placed.id, { to: 'refunded', reference: 'b', amount: 500 })
+  expect(await compose('system')).toBeNull()
 })
 
 test('an uploaded photo stands beside its item, on the order’s page and attached to the e-mail', async () => {

@@ -180,6 +180,9 @@ test('the forms change a size, its text and the payment method, and undo an exch
   const path = `/admin/orders/${id}`
   const shown = readFormFields((await clerk.get(`${path}/edit`)).text, 'draft')
   expect(shown['text0_0-0']).toBe('ADA 7')
+  const small = catalog.variantsBySku('SHIRT-S' as Sku, 1)[0]!.id
+  const added = await clerk.post(`${path}/edit`, { ...shown, 'variant-0': small, add: small })
+  expect(readFormFields(added.text, 'draft')).toMatchObject({ 'quantity-0': '1', 'quantity-1': '1' })
   const variant = catalog.variantsBySku('SHIRT-M' as Sku, 1)[0]!.id
   const form = { ...shown, 'variant-0': variant, 'text0_0-0': 'ADA 8', ignorePacking: 'true' }
   const confirm = /name="confirm" value="(\d+)"/.exec((await clerk.post(`${path}/edit`, form)).text)![1]!

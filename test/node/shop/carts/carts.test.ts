@@ -141,6 +141,21 @@ describe('takeover', () => {
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).total).toBe(2_000)
   })
 
+  test('a request stops waiting for a quorum read that reveals a newer home server', async () => {
+    cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 1 } })
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    const [next, third] = cluster.hosts.filter((one) => one !== node) as [Host, Host]
+    await cluster.run(next.parts.homes.adopt(user, { epoch: 5, home: next.id }))
+    cluster.isolate(third)
+    const beganAtMs = cluster.nowMs
+    node.parts.homes.data.deactivate(user)
+    await cluster.run(node.parts.homes.data.activate(user))
+    expect(node.parts.homes.isHome(user)).toBe(false)
+    expect(cluster.nowMs - beganAtMs).toBeLessThan(100)
+  })
+
   test('a change to an incomplete cart is reported as incomplete, even if the rest came since', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()

@@ -321,3 +321,22 @@ test('the log ignores a report that another has overtaken', async () => {
   const late = { order: shop.id, payment, disputes, revision }
   expect(await shop.cluster.run(shop.node.parts.log.submit(recordDisputes, late))).toBe(false)
 })
+
+test.for([
+  { to: 'refunded', amount: 600, outcome: 'OFFER', credited: 600 },
+  { to: 'refunded', amount: 600, outcome: 'BUYER', credited: 0 },
+  { to: 'charged-back', amount: 600, outcome: 'OFFER', credited: 600 },
+  { to: 'charged-back', amount: 750, outcome: 'BUYER', credited: 0 },
+] as const)('money that staff record as $to is listed once PayPal reports $outcome', async (given) => {
+  const { shop, account, url } = await startAtPayPal()
+  await shop.change({ to: 'shipped' })
+  await shop.change({ to: given.to, amount: given.amount, reference: 'statement' })
+  account.dispute(url, given.outcome, 600)
+  await shop.deliverAll('paypal')
+  expect(shop.order.holds).toContain('possible-duplicate')
+  expect(shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items).toHaveLength(
+    1,
+  )
+  await shop.change({ to: 'refund-voided', reference: 'statement' })
+  expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: given.credited })
+})

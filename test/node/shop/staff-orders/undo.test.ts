@@ -71,7 +71,8 @@ test.for([
   const ids = [id]
   for (const step of steps.split(' ')) {
     if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
-    else shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+    else
+      shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
   }
   const sumBalances = () => sum(ids.map((one) => shop.balance(one)))
   const before = sumBalances()

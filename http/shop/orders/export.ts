@@ -23,7 +23,6 @@ import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
-import { listLimitMax } from '../../core/limits.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
@@ -191,6 +190,9 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCu
   return lines.map((line, index) => ({ order, total: items.total, line, index, accounts, price, time }))
 }
 
+/** A page is validated in one turn of the event loop. 200 orders took over 100 ms in a new process. */
+const ordersPerPage = 100
+
 /**
  * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers
  * mark the file as stale. The first page is read before streaming starts, so its failure still gets an error
@@ -200,7 +202,7 @@ export async function exportOrders(
   { shop, context }: AppRequest,
   { format, decimalMark, items, ...query }: z.output<typeof orderExportQuery>,
 ): Promise<Response> {
-  const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
+  const filter = toOrderQuery(shop, { ...query, limit: ordersPerPage })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()
   const columns = items === 'current' ? currentColumns : orderedColumns

@@ -44,6 +44,10 @@ const behindAfterMs = 2_000
  * versions.
  */
 const pendingDigestsMax = 256
+/** A new node pulls a catalog of at most this many versions at once, because that costs little. */
+const smallCatalogVersionsMax = 10
+/** The longest that a new node waits for a full snapshot before it pulls the catalog after all. */
+export const fullSnapshotWaitMsMax = 60_000
 
 /**
  * Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull.
@@ -60,6 +64,7 @@ export class CatalogReplicator {
   #lag: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
   /** True while a pull is scheduled or running. */
   #isPulling = false
+  #waitingSinceMs: number | null = null
 
   constructor(options: Core<CatalogRows>) {
     this.#options = options
@@ -244,7 +249,8 @@ export class CatalogReplicator {
   #pull(): void {
     const { primaryTracker, snapshots, logger, random } = this.#options
     if (primaryTracker.followsLog() || this.highestKnownVersion() <= this.#state.version) return
-    const source = snapshots.holdsCatalog() ? null : this.#pickSource(this.#state.version + 1)
+    const isWaiting = snapshots.holdsCatalog() || this.#expectsFullSnapshot()
+    const source = isWaiting ? null : this.#pickSource(this.#state.version + 1)
     if (source === null) return this.#schedulePull(pullRetryDelayMs)
     this.#isPulling = true
     this.#pullFrom(source)
@@ -256,6 +262,18 @@ export class CatalogReplicator {
         if (this.highestKnownVersion() > this.#state.version)
           this.#schedulePull(pullRetryDelayMs * (0.5 + random.next()))
       })
+  }
+
+  /**
+   * Returns whether this node is new and has joined a sole voter, whose full snapshot will bring the catalog.
+   * Pulling that meanwhile would delay the second copy of the orders.
+   */
+  #expectsFullSnapshot(): boolean {
+    const { clock, members, primaryTracker, selfId } = this.#options
+    if (this.#state.version > 0 || this.highestKnownVersion() <= smallCatalogVersionsMax) return false
+    if (members.get(selfId)?.eligible === false || primaryTracker.voters().length > 1) return false
+    this.#waitingSinceMs ??= clock.monotonicMs()
+    return clock.monotonicMs() - this.#waitingSinceMs < fullSnapshotWaitMsMax
   }
 
   /** Pulls until this node has caught up with `source`, using a snapshot if it is too far behind. */

@@ -89,7 +89,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   const counted = related.filter(({ id }) => id === owner.id || standing.includes(id))
   const refunds = related
     .flatMap((one) => listRefunds(one).map((index) => ({ one, index, at: one.history[index]!.at })))
-    .sort((first, second) => Date.parse(first.at) - Date.parse(second.at))
+    .sort((first, second) => Number(first.at > second.at) - Number(first.at < second.at))
   const gone = { quantity: 0, given: 0 }
   /** The number of units with which nothing is gone. */
   let wholeUnits = sumUnits(listHeld(getOrdered(owner)))

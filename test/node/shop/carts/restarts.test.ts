@@ -95,6 +95,17 @@ test.for(['empty', 'outdated'])(
   },
 )
 
+test('a home server that learns of its successor without a read quorum refuses no order', async () => {
+  const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 1 } })
+  const [third, former, next] = cluster.hosts as [Host, Host, Host]
+  const user = await createGuest(cluster, former)
+  cluster.isolate(next)
+  await cluster.run(third.parts.homes.adopt(user, { epoch: 2, home: next.id }))
+  await expect(order(cluster, user, former)).rejects.toSatisfy(({ code }) =>
+    ['no-home', 'outcome-unknown'].includes(code),
+  )
+})
+
 test('a passed-over home server learns of it before its successor acknowledges a change', async () => {
   const cluster = await stockedCluster(3)
   // n1 needs the ack of n2, and sends its edits to n3 in a later batch.

@@ -1,12 +1,13 @@
 /** Catching up with the catalog by paginated pulls, in a simulated cluster. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
+import { fullSnapshotWaitMsMax } from '../../../../node/shop/catalog/replicator.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-test('a new member catches up with more versions than fit in one response', async () => {
+test('a new member whose full snapshot never comes pulls more versions than fit in one response', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const primary = cluster.primary as Host
   for (let count = 0; count <= versionsPerPullMax + 100; count += 50) {
@@ -16,7 +17,10 @@ test('a new member catches up with more versions than fit in one response', asyn
   const { version } = primary.parts.catalogReplicator.state()
   expect(version).toBeGreaterThan(versionsPerPullMax)
   const newcomer = cluster.addHost()
-  newcomer.start()
+  const { metrics, primaryTracker } = newcomer.start().replica.parts
+  vi.spyOn(primaryTracker, 'receive').mockReturnValue()
+  await cluster.runFor(fullSnapshotWaitMsMax - 1_000)
+  expect(metrics.value('catalog_pulls_total')).toBe(0)
   const has = (): boolean => newcomer.incarnation?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)
 })

@@ -6,7 +6,7 @@ import { minuteMs } from '../../node/util/durations.ts'
 import type { Cluster } from '../cluster.ts'
 import { fill, findRealShop } from '../large/fill.ts'
 import { toSize } from '../large/rows.ts'
-import { defineScenario, mapBoth, noise } from '../scenario.ts'
+import { defineScenario, noise } from '../scenario.ts'
 
 const orders = 100_000
 const products = 50_000
@@ -25,6 +25,9 @@ async function timeUntil({ http, urls }: Cluster, startedMs: number, isMet: (vie
 const countVoters = ({ members }: ClusterView): number => members.filter(({ voter }) => voter).length
 
 async function measure(cluster: Cluster, carts: number) {
+  // A node that waited for the other side would lose its files from the page cache.
+  await cluster.launch('start', 'n1')
+  await cluster.waitForRest()
   const cpuBeforeMs = cluster.cpuMs()
   const startedMs = performance.now()
   const watch = async () => {
@@ -71,10 +74,6 @@ export const join = defineScenario({
       return cluster
     }
     const shops = { base: await prepare(clusters.base), head: await prepare(clusters.head) }
-    await mapBoth(shops, async (cluster) => {
-      await cluster.launch('start', 'n1')
-      await cluster.waitForRest()
-    })
     return { base: [await measure(shops.base, size.carts)], head: [await measure(shops.head, size.carts)] }
   },
 })

@@ -19,7 +19,7 @@ test('a new member whose full snapshot never comes pulls more versions than fit 
   const newcomer = cluster.addHost()
   const { metrics, primaryTracker } = newcomer.start().replica.parts
   vi.spyOn(primaryTracker, 'receive').mockReturnValue()
-  await cluster.runFor(fullSnapshotWaitMsMax - 1_000)
+  await cluster.runFor(0.9 * fullSnapshotWaitMsMax)
   expect(metrics.value('catalog_pulls_total')).toBe(0)
   const has = (): boolean => newcomer.incarnation?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)

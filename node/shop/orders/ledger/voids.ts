@@ -84,13 +84,26 @@ export function sumChargedBack({ history }: OrderRecord): number {
   return sum(chargebacks.map(({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount)))
 }
 
+/**
+ * Returns the index of the credit that goes with the refund at `index`. That is its own, unless a provider
+ * has reported the same amount since, and only a part of that was left to credit.
+ */
+function findSurplusCredit(order: OrderRecord, index: number, amount: number): number {
+  const { balance, writtenOff } = getExpectedLedger(order)
+  const surplus = amount - (balance + writtenOff - sumChargedBack(order))
+  const reported = omitVoided(order.history).findLastIndex(
+    (one) => one.by === 'system' && one.amount === amount && one.credit?.total === surplus,
+  )
+  return surplus < amount ? Math.max(index, reported) : index
+}
+
 function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: boolean): Plan | Rejection {
   const { amount = 0, isChargeback } = entry
   const index = order.history.indexOf(entry)
   const plan = { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) } as const
   const hasCredit = omitVoided(order.history)[index]!.credit !== undefined
   if (keepsCredit || !hasCredit || isCreditNeeded(order, amount)) return plan
-  const undone = planEntryVoid(index, order)
+  const undone = planEntryVoid(findSurplusCredit(order, index, amount), order)
   return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...plan, ...undone }
 }
 

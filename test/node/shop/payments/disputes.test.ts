@@ -324,6 +324,7 @@ test('the log ignores a report that another has overtaken', async () => {
 
 test.for([
   { to: 'refunded', amount: 600, outcome: 'OFFER', credited: 600 },
+  { to: 'refunded', amount: 1_500, outcome: 'OFFER', credited: 1_500 },
   { to: 'refunded', amount: 600, outcome: 'BUYER', credited: 0 },
   { to: 'charged-back', amount: 600, outcome: 'OFFER', credited: 600 },
   { to: 'charged-back', amount: 750, outcome: 'BUYER', credited: 0 },
@@ -331,12 +332,13 @@ test.for([
   const { shop, account, url } = await startAtPayPal()
   await shop.change({ to: 'shipped' })
   await shop.change({ to: given.to, amount: given.amount, reference: 'statement' })
-  account.dispute(url, given.outcome, 600)
+  const refunded = given.credited || 600
+  account.dispute(url, given.outcome, refunded)
   await shop.deliverAll('paypal')
   expect(shop.order.holds).toContain('possible-duplicate')
   expect(shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items).toHaveLength(
     1,
   )
   await shop.change({ to: 'refund-voided', reference: 'statement' })
-  expect(getLedger(shop.order)).toMatchObject({ refunded: 600, credited: given.credited })
+  expect(getLedger(shop.order)).toMatchObject({ refunded, credited: given.credited })
 })

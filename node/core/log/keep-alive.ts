@@ -14,7 +14,8 @@ const keepAliveMsMax = 5_000
  * are.
  */
 function isRoutine(input: RaftInput, raft: Raft): boolean {
-  if (input.kind !== 'message') return input.kind !== 'peer-gone' && input.kind !== 'snapshot-installed'
+  if (input.kind === 'peer-gone') return raft.role === 'follower' && input.member !== raft.primary
+  if (input.kind !== 'message') return input.kind !== 'snapshot-installed'
   const { kind, term } = input.message
   if (kind === 'pre-vote') return input.from !== raft.primary
   return term === raft.term && kind !== 'vote' && kind !== 'timeout-now'

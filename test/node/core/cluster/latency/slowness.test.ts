@@ -68,6 +68,16 @@ test.for([
   expect(n1.api.cluster.view().term).toBe(term)
 })
 
+test('a voter that dies during the slow fsync of another costs no election', async () => {
+  const { cluster, n1, n2, n3 } = await start()
+  const { term } = n1.api.cluster.view()
+  n2.diskThrottleMs = 3_000
+  await cluster.run(changeCatalog(n1))
+  n3.kill()
+  await cluster.runFor(10_000)
+  expect(n1.api.cluster.view()).toMatchObject({ term, primary: { node: 'n1' } })
+})
+
 test.for([1_000, 3_000])('an election ends although it needs a vote that takes %i ms', async (fsyncMs) => {
   const { cluster, n1, n2, n3 } = await start()
   n3.diskThrottleMs = fsyncMs

@@ -7,7 +7,7 @@ import type { OrderRecord } from '../order.ts'
 import { getCurrent } from './current.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
 import { isSale, omitVoided } from './ledger.ts'
-import { getOrderAtRevision, getOrdered } from './state-machine.ts'
+import { getOrderAtRevision } from './state-machine.ts'
 
 /** The most minor units that count as rounding. A larger difference has another cause, and stays. */
 export const roundingMax = 5
@@ -78,6 +78,18 @@ function listRefunds({ history }: OrderRecord): number[] {
   )
 }
 
+/** Returns an order around each of its refunds. The end of an exchange whose return stands is one too. */
+function listLosses(one: OrderRecord, hasReturn: boolean) {
+  const { history, status } = one
+  const refunds = listRefunds(one).map((index) => {
+    const before = getOrderAtRevision(one, index)
+    return { one, at: history[index]!.at, before, after: getOrderAtRevision(one, index + 1) }
+  })
+  if (isSale(status) || !hasReturn) return refunds
+  const end = history.findLast((_, index) => index === 0 || isSale(getOrderAtRevision(one, index).status))!
+  return [...refunds, { one, at: end.at, before: one, after: null }]
+}
+
 /**
  * Returns the part of a code's amount that has gone with refunded units, if the customer ends up with `units`
  * covered ones. Refund one of two shirts with $30 off: $15 is gone, until there are two items again.
@@ -86,13 +98,13 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   const owner = findCodeOwner(read, order)
   const related = listRelated(read, order).filter((one) => findCodeOwner(read, one).id === owner.id)
   const standing = related.flatMap(listExchanges).flatMap((one) => (one.isVoided ? [] : one.order))
-  const counted = related.filter(({ id }) => id === owner.id || standing.includes(id))
-  const refunds = related
-    .flatMap((one) => listRefunds(one).map((index) => ({ one, index, at: one.history[index]!.at })))
+  let counted = related.filter(({ id }) => id === owner.id || standing.includes(id))
+  const losses = related
+    .flatMap((one) => listLosses(one, standing.includes(one.id)))
     .sort((first, second) => Number(first.at > second.at) - Number(first.at < second.at))
   const gone = { quantity: 0, given: 0 }
   /** The number of units with which nothing is gone. */
-  let wholeUnits = sumUnits(listHeld(getOrdered(owner)))
+  let wholeUnits = 0
   const count = (version: OrderRecord, sign: number): void => {
     const held = listHeld(version)
     gone.quantity += sign * sumUnits(held)
@@ -103,8 +115,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
     gone.given = missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity) : 0
     gone.quantity = missing
   }
-  for (const { one, index, at } of refunds) {
-    const before = getOrderAtRevision(one, index)
+  for (const { one, at, before, after } of losses) {
     if (before.quote?.discountCode?.id !== one.quote?.discountCode?.id) continue
     const others = counted.filter((other) => other !== one).flatMap((other) => listHeldAt(other, at))
     // Units that were added before a refund take the place only of those that earlier refunds took.
@@ -112,10 +123,9 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
     replace(heldUnits)
     wholeUnits = heldUnits + gone.quantity
     count(before, 1)
-    count(getOrderAtRevision(one, index + 1), -1)
+    if (after === null) counted = counted.filter((other) => other !== one)
+    else count(after, -1)
   }
-  // A canceled exchange whose return stands is a refund too.
-  for (const one of related) if (!isSale(one.status) && standing.includes(one.id)) count(one, 1)
   replace(units)
   return gone.given
 }

@@ -62,6 +62,9 @@ test.for([
   'refund exchange refund',
   'refund refund exchange refund',
   'exchange refund-there',
+  'exchange cancel',
+  'exchange exchange cancel',
+  'refund exchange cancel exchange refund',
   'refund exchange refund-there',
   'exchange refund-there exchange refund',
   'exchange refund exchange refund-there',
@@ -71,6 +74,7 @@ test.for([
   const ids = [id]
   for (const step of steps.split(' ')) {
     if (step === 'exchange') ids.push(shop.exchange(id, { mug: 3 }))
+    else if (step === 'cancel') shop.change(ids.at(-1)!, 'cancelled')
     else
       shop.change(step === 'refund' ? id : ids.at(-1)!, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
   }

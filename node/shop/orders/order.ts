@@ -372,7 +372,7 @@ export function isClosed(order: {
   readonly holds?: readonly Hold[] | undefined
 }): boolean {
   const { status, payment, holds = [] } = order
-  const isContested = holds.includes('disputed') || holds.includes('overshipped')
+  const isContested = holds.some((hold) => ['disputed', 'overshipped', 'possible-duplicate'].includes(hold))
   return status !== 'placed' && status !== 'paid' && payment !== 'refund-due' && !isContested
 }
 

@@ -312,11 +312,13 @@ const cancelled: Compose = (shop, order, number) => {
 const refunded: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { status, history, lines, currency } = order
-  const { amount = 0, wasPending, isChargeback, exchange } = history.at(-1) ?? {}
+  const { amount = 0, by, wasPending, isChargeback, exchange } = history.at(-1) ?? {}
   // The items of a refund at a gateway were credited by its request.
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit
   if (amount === 0 || isChargeback || exchange) return null
+  // The customer may have heard of this money when staff recorded it.
+  if (by === 'system' && hasHold(order, 'possible-duplicate')) return null
   const before = getCashLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
     quantity === 0

@@ -214,6 +214,15 @@ test('the customer is told of a refund that failed, unless it was withdrawn or r
   expect(await compose('system')).toBeNull()
 })
 
+test('a refund that staff may have recorded already sends no second e-mail', async () => {
+  const app = await mailingShop()
+  const placed = await order(app)
+  const entry = { status: 'refunded', at: placed.createdAt, by: 'system', amount: 500 } as const
+  const refunded = { ...placed, history: [...placed.history, entry] }
+  expect(await composeFor(app, 'order.refunded', refunded)).not.toBeNull()
+  expect(await composeFor(app, 'order.refunded', { ...refunded, holds: ['possible-duplicate'] })).toBeNull()
+})
+
 test('an uploaded photo stands beside its item, on the order’s page and attached to the e-mail', async () => {
   const app = await mailingShop()
   const png = await sharp({ create: { width: 400, height: 200, channels: 3, background: 'red' } })

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { isClosed } from '../../../../node/shop/orders/order.ts'
 import { recordDisputes, recordRefunds } from '../../../../node/shop/payments/commands.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
 import { problem, signEvent } from '../../../fixtures/paypal/account.ts'
@@ -336,6 +337,7 @@ test.for([
   account.dispute(url, given.outcome, refunded)
   await shop.deliverAll('paypal')
   expect(shop.order.holds).toContain('possible-duplicate')
+  expect(isClosed(shop.order)).toBe(false)
   expect(shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items).toHaveLength(
     1,
   )

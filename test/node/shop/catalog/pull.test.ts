@@ -7,7 +7,7 @@ import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster
 import { replace } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-test('a new member whose full snapshot never comes pulls more versions than fit in one response', async () => {
+test('a new member whose snapshot never comes pulls more versions than fit in a response', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const primary = cluster.primary as Host
   for (let count = 0; count <= versionsPerPullMax + 100; count += 50) {

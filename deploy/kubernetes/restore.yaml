@@ -44,13 +44,13 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/souk }
-            - { name: backup-key, mountPath: /etc/souk, readOnly: true }
+            - { name: secrets, mountPath: /etc/souk, readOnly: true }
             - { name: temporary, mountPath: /tmp }
       volumes:
         - name: data
           persistentVolumeClaim: { claimName: data-souk-0 }
-        # Optional, because a backup that is not encrypted has no key.
-        - name: backup-key
-          secret: { secretName: souk, items: [{ key: backup-key, path: backup-key }], optional: true }
+        # The backup key decrypts the backup, and the cluster secret lets a takeover stop the old shop.
+        - name: secrets
+          secret: { secretName: souk }
         - name: temporary
           emptyDir: {}

@@ -30,6 +30,12 @@ test.each(files)('%s has only flags that exist', (file) => {
   expect(used.filter((name) => !flags.has(name))).toEqual([])
 })
 
+test.each([manifests, 'deploy/kubernetes/restore.yaml'])('%s has the image’s secrets', (file) => {
+  expect(read(image)).toContain('SOUK_SECRET_FILE=/etc/souk/')
+  expect(read(file)).toContain('{ name: secrets, mountPath: /etc/souk,')
+  expect(read(file)).toMatch(/name: secrets\s+secret: \{ secretName: souk \}/)
+})
+
 test('a checkout and a package run Node.js with the same flags and malloc settings', () => {
   const script = read('scripts/souk').replaceAll(/\\\n */g, '')
   expect(/with-node"? node ((?:--\S+ )*)/.exec(script)?.[1]).toBe(`${runtimeFlags.join(' ')} `)

@@ -42,6 +42,8 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
       '--data',
       directory,
       '--take-over',
+      // The recorded node has a private address, at which something else may listen on this network.
+      ...(release.version === '1.0.0-rc.2' ? [] : ['--force']),
     ])
     expect(restored).toMatchObject({ code: 0 })
     await cluster.command('up', '1')

@@ -175,6 +175,8 @@ export const heartbeatSchema = z.object({
   loadPercent: z.number().min(0),
   /** The longest of the sender's typical waits for its disk, its CPU and its network. */
   delayMs: index.optional(),
+  /** The longest delay that most of the sender's links have had lately. */
+  peakDelayMs: index.optional(),
   /** The sender's round trips to the voters' zones outside its region. Absent if there are none. */
   distances: z
     .array(z.object({ zone: zoneSchema.optional(), ms: index }))

@@ -3,7 +3,7 @@ import { WaitMeter } from '../../../util/wait-meter.ts'
 import { fullPacketPadding } from '../../network/frames.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { echoRpc } from '../messages.ts'
-import { calmProbeIntervalMs, DelaySamples } from './samples.ts'
+import { calmProbeIntervalMs, DelaySamples, lowerMedian } from './samples.ts'
 
 const probeTimeoutMs = 2_000
 /** A node probes the voters, and further members up to this number. So its probes don't grow with them. */
@@ -48,13 +48,23 @@ export class RoundTrips {
     const probed = [...new Set([...voters, ...peers])].slice(0, Math.max(probedPeersMin, voters.length))
     this.#links = new Map(probed.map((id) => [id, this.#links.get(id) ?? this.#createLink()]))
     this.#updateZoneDistances()
-    for (const [id, link] of this.#links) {
-      const { meter, samples, hasFailed, distanceMs } = link
+    for (const { meter, samples, hasFailed, distanceMs } of this.#links.values())
       samples.add((hasFailed ? probeTimeoutMs : meter.latestMs) - Math.min(distanceMsMax, distanceMs))
-      const isDue = !samples.isCalm || meter.idleMs >= calmProbeIntervalMs
-      if (isDue && !meter.isWaiting) void this.#probe(id, link)
+    // Only the other links tell which end of a slow one is the cause, so they are probed as often.
+    const isCalm = this.#links.values().every(({ samples }) => samples.isCalm)
+    for (const [id, link] of this.#links) {
+      const isDue = !isCalm || link.meter.idleMs >= calmProbeIntervalMs
+      if (isDue && !link.meter.isWaiting) void this.#probe(id, link)
     }
     return new Map(this.#links.entries().map(([id, { samples }]) => [id, samples.medianMs]))
+  }
+
+  /**
+   * Returns the longest delay that most links have had in the last half minute. It reveals moderate packet
+   * loss at this host, which delays now one link and now another.
+   */
+  peakDelayMs(): number {
+    return lowerMedian(Array.from(this.#links.values(), ({ samples }) => samples.peakMs))
   }
 
   /**

@@ -1,6 +1,7 @@
 import { slowDelayMsMin } from './verdict.ts'
 
-const samplesMax = 5
+/** How many samples tell the current delay, and how many its peak. */
+const sampleCounts = { current: 5, peak: 30 }
 
 /** The pause between two probes of a disk or a link that has shown no delay. */
 export const calmProbeIntervalMs = 5_000
@@ -10,9 +11,9 @@ export function lowerMedian(values: readonly number[]): number {
   return values.toSorted((one, other) => one - other)[(values.length - 1) >> 1] ?? 0
 }
 
-/** The last few samples of a delay, one per second. */
+/** The last samples of a delay, one per second. */
 export class DelaySamples {
-  readonly #delaysMs = Array.from({ length: samplesMax }, () => 0)
+  readonly #delaysMs = Array.from({ length: sampleCounts.peak }, () => 0)
 
   add(delayMs: number): void {
     this.#delaysMs.shift()
@@ -20,11 +21,15 @@ export class DelaySamples {
   }
 
   get medianMs(): number {
-    return lowerMedian(this.#delaysMs)
+    return lowerMedian(this.#delaysMs.slice(-sampleCounts.current))
+  }
+
+  get peakMs(): number {
+    return Math.max(...this.#delaysMs)
   }
 
   /** Whether no sample gives a reason to probe more often. */
   get isCalm(): boolean {
-    return this.#delaysMs.every((delayMs) => delayMs < slowDelayMsMin / 2)
+    return this.#delaysMs.slice(-sampleCounts.current).every((delayMs) => delayMs < slowDelayMsMin / 2)
   }
 }

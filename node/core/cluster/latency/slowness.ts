@@ -36,8 +36,12 @@ export class SlownessMonitor {
 
   constructor(options: SlownessMonitorOptions) {
     this.#options = options
-    const { draining, failureDetector, readiness } = options
-    failureDetector.report(() => ({ delayMs: this.#delayMs, ...(this.#cause && { slow: this.#cause }) }))
+    const { draining, failureDetector, readiness, roundTrips } = options
+    failureDetector.report(() => ({
+      delayMs: this.#delayMs,
+      peakDelayMs: Math.round(roundTrips.peakDelayMs()),
+      ...(this.#cause && { slow: this.#cause }),
+    }))
     draining.addReason(() => (this.#cause === null ? null : 'slow'))
     readiness.add(() => (this.#isDispensable ? `is far slower than its peers (${this.#cause})` : null))
   }
@@ -58,7 +62,7 @@ export class SlownessMonitor {
   }
 
   #check(lagMs: number): void {
-    const { clock, diskWaits, draining, logger, members, metrics } = this.#options
+    const { clock, diskWaits, draining, failureDetector, logger, members, metrics } = this.#options
     const peers = this.#listPeers()
     this.#lags.add(lagMs)
     const delays = {
@@ -67,7 +71,7 @@ export class SlownessMonitor {
       network: Math.round(this.#sampleNetwork(peers)),
     }
     this.#delayMs = Math.max(...Object.values(delays))
-    const peerDelaysMs = peers.map((id) => this.#readDelayMs(id))
+    const peerDelaysMs = peers.map((id) => failureDetector.lastHeartbeat(id)?.delayMs ?? 0)
     const before = this.#cause
     this.#cause = this.#verdict.update({ delays, isBusy: this.#isBusy(), peerDelaysMs }, clock.monotonicMs())
     if (before === null && this.#cause !== null) {
@@ -94,21 +98,21 @@ export class SlownessMonitor {
       .filter((id) => id !== selfId && failureDetector.lastHeartbeat(id) !== null && isPresent(id))
   }
 
-  #readDelayMs(peer: MemberId): number {
-    return this.#options.failureDetector.lastHeartbeat(peer)?.delayMs ?? 0
-  }
-
   /**
    * Returns the delay that most links of this node have. The link to the primary counts by itself, because
-   * every order crosses it, unless the primary may be the cause.
+   * every order crosses it, unless the primary may be the cause. A single link says nothing about which of its
+   * ends is slow.
    */
   #sampleNetwork(peers: readonly MemberId[]): number {
     const { failureDetector, primaryTracker, roundTrips, selfId } = this.#options
     const delaysMs = roundTrips.sample(peers)
+    if (peers.length < 2) return 0
     const primary = primaryTracker.primary()?.id ?? selfId
     const toPrimaryMs = delaysMs.get(primary) ?? 0
-    const isPrimaryBusy = (failureDetector.lastHeartbeat(primary)?.loadPercent ?? 0) >= busyPrimaryPercent
-    const isLinkAtFault = !isPrimaryBusy && isFarFaster(this.#readDelayMs(primary), toPrimaryMs)
+    const { loadPercent = 0, delayMs = 0, peakDelayMs = 0 } = failureDetector.lastHeartbeat(primary) ?? {}
+    // A slow node ignores the peak, or it would return after each packet that the primary loses.
+    const primaryMs = this.#cause === null ? Math.max(delayMs, peakDelayMs) : delayMs
+    const isLinkAtFault = loadPercent < busyPrimaryPercent && isFarFaster(primaryMs, toPrimaryMs)
     return Math.max(lowerMedian([...delaysMs.values()]), isLinkAtFault ? toPrimaryMs : 0)
   }
 

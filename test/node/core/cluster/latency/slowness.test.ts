@@ -122,6 +122,31 @@ test('of the two ends of a lossy link, the primary stays', async () => {
   expect(listSlow(cluster)).toEqual(['n3'])
 })
 
+// With these seeds, one link is slow for long enough, before most of them are.
+test.for([1, 3, 4])('moderate loss at the primary is not blamed on a secondary (seed %i)', async (fixed) => {
+  const cluster = await stockedCluster(3, { seed: fixed })
+  await cluster.makePrimary(cluster.host('n1'))
+  await cluster.runFor(6_000)
+  degradeLinks(cluster, cluster.host('n1'), cluster.hosts, { loss: 0.15 })
+  for (let count = 0; count < 12; count += 1) {
+    changeCatalog(cluster.host('n3')).catch(() => undefined)
+    await cluster.runFor(3_500)
+    expect(listSlow(cluster).filter((name) => name !== 'n1')).toEqual([])
+  }
+})
+
+test.for([
+  ['throttled CPU', 'n1', ['n1']],
+  ['throttled CPU', 'n2', ['n2']],
+  ['lossy links', 'n1', []],
+] as const)('of two nodes with %s at %s, %j are slow', async ([kind, name, slow]) => {
+  const { cluster } = await start(2)
+  const end = slowHosts[kind].begin(cluster, cluster.host(name))
+  await cluster.runFor(30_000)
+  end()
+  expect(listSlow(cluster)).toEqual(slow)
+})
+
 test('one link that drops full-size packets is relayed', async () => {
   const { cluster, n1, n3 } = await start()
   degradeLinks(cluster, n3, [n1], { frameSizeBytesMax: 1_400 })

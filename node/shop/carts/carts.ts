@@ -9,6 +9,7 @@ import { repeatingTask } from '../../util/timing.ts'
 import { CartActivation } from './activation.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
+import { isOverdueGuest } from './guest-expiry.ts'
 import { GuestMerger, type Mutation } from './guests.ts'
 import { MergedNotices } from './merged-notices.ts'
 import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
@@ -169,10 +170,14 @@ export class CartService {
   }
 
   /**
-   * Reads the cart from its home server. Only the purpose `visit` counts as activity of the shopper. Throws
-   * like `HomeCaller`.
+   * Reads the cart from its home server. Only the purpose `visit` counts as activity of the shopper. The
+   * cart of a deleted guest or an erased user is empty. Throws like `HomeCaller`.
    */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
+    const { clusterTime, nodeConfig, stores } = this.#context
+    // No member keeps a home assignment for such a user, so none can serve the request.
+    if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays) || stores.local.isErased(user))
+      return buildCartView(this.#context, user, null, { complete: true })
     return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
   }
 

@@ -37,6 +37,29 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
   expect(local.assignments.page(null, 10).map(({ user }) => user)).toEqual([young])
 })
 
+test('an erased account and an expired guest have an empty cart, also while guests are deleted', async () => {
+  cluster = await stockedCluster(3)
+  const gone = [cluster.guest(), cluster.account()] as const
+  cluster.setClusterTime(dayMs)
+  for (const { id, stores } of cluster.hosts) {
+    stores.local.eraseUser(gone[1])
+    for (let count = 0; count < 1_000; count += 1)
+      stores.local.assignments.put({
+        user: cluster.guest(),
+        assignment: { epoch: 1, home: id },
+        lastActiveAtMs: 0,
+      })
+  }
+  cluster.setClusterTime(40 * dayMs)
+  const node = cluster.host('n1')
+  await cluster.until(() => deleted(node) > 0)
+  for (const user of gone) {
+    const view = await cluster.run(node.api.carts.view(user, 'inspect'))
+    // The epoch shows that no home server was appointed, whose assignment the next batch would delete.
+    expect(view).toMatchObject({ items: [], complete: true, epoch: 0 })
+  }
+})
+
 test('a late change is merged from this member’s replica, not from the guest’s home server', async () => {
   const scheduler = new Scheduler()
   const guest = 'g1-1' as UserId

@@ -7,8 +7,13 @@ import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { SoukError } from '../../../util/errors.ts'
 
 const magic = Buffer.from('soukcop1')
-/** The uncompressed size of a block. Also bounds decompression, against zip bombs. */
-export const blockSizeBytes = 1024 * 1024
+/**
+ * The uncompressed size of a block. It is below `MALLOC_MMAP_THRESHOLD_`, from which on the kernel would have
+ * to provide and clear new pages for each block.
+ */
+export const blockSizeBytes = 512 * 1024
+/** The largest block that the format allows. It bounds decompression, against zip bombs. */
+const blockSizeBytesMax = 1024 * 1024
 const lengthSizeBytes = 4
 /** Level 1 compresses about 400 MB/s, and higher levels gain little. The checksum detects corruption. */
 const zstdOptions = {
@@ -28,21 +33,27 @@ function length(sizeBytes: number): Buffer {
   return bytes
 }
 
-/** Compresses blocks of at most `blockSizeBytes` into the snapshot format. */
-export function* compressBlocks(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  yield magic
+/**
+ * Compresses blocks of at most `blockSizeBytes` into the snapshot format. Parts of a snapshot can be
+ * compressed separately and then concatenated, if each says whether it is the first and the last.
+ */
+export function* compressBlocks(
+  blocks: Iterable<Uint8Array>,
+  { isFirst = true, isLast = true } = {},
+): Generator<Uint8Array> {
+  if (isFirst) yield magic
   for (const block of blocks) {
-    const frame = zstdCompressSync(block, zstdOptions)
+    const frame = zstdCompressSync(block, { ...zstdOptions, pledgedSrcSize: block.byteLength })
     yield length(frame.length)
     yield frame
   }
-  yield length(0)
+  if (isLast) yield length(0)
 }
 
 function decompressFrame(frame: Uint8Array): Buffer {
   try {
     // With room to spare in one chunk, zlib neither allocates a second nor copies the block.
-    return zstdDecompressSync(frame, { chunkSize: blockSizeBytes + 1, maxOutputLength: blockSizeBytes })
+    return zstdDecompressSync(frame, { chunkSize: blockSizeBytes + 1, maxOutputLength: blockSizeBytesMax })
   } catch (error) {
     throw snapshotRejected(`a block can't be decompressed (${String(error)})`)
   }
@@ -63,7 +74,7 @@ export function* decompressBlocks(read: (sizeBytes: number) => Uint8Array): Gene
     const sizeBytes = exactly(lengthSizeBytes).readUInt32BE(0)
     if (sizeBytes === 0) return
     // Reject an impossible length: even an incompressible block never compresses to twice its size.
-    if (sizeBytes > 2 * blockSizeBytes) throw snapshotRejected('it has a block of impossible size')
+    if (sizeBytes > 2 * blockSizeBytesMax) throw snapshotRejected('it has a block of impossible size')
     yield decompressFrame(exactly(sizeBytes))
   }
 }

@@ -3,24 +3,17 @@
  * because the WAL can't be truncated while a reader is open.
  */
 
-import {
-  closeSync,
-  fdatasyncSync,
-  fsyncSync,
-  openSync,
-  readSync,
-  statSync,
-  statfsSync,
-  writeFileSync,
-} from 'node:fs'
+import { readSync, statSync, statfsSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
-import { limitPageCache, prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
-import { createFlushCounter, removeInSteps } from '../large-files.ts'
+import { prepareDatabase, ownerOnly, syncFile } from '../../sqlite/open.ts'
+import { removeInSteps } from '../large-files.ts'
 import type { Layout } from '../layout.ts'
+import { compressFile, decompressFile, toSecondHalfPath } from './compression.ts'
 import {
   validateSnapshot,
   stripSnapshot,
@@ -29,7 +22,7 @@ import {
   type ShopState,
   type SnapshotKind,
 } from './copy.ts'
-import { blockSizeBytes, snapshotRejected, compressBlocks, decompressBlocks } from './format.ts'
+import { snapshotRejected } from './format.ts'
 import { copyPublicRows } from './public-rows.ts'
 
 /** `path` is the compressed snapshot. */
@@ -51,8 +44,8 @@ export type PrepareJob = JobFiles & {
  * How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly.
  */
 const busyTimeoutMs = 10_000
-/** An integrity check reads pages in order, so it is fastest with a cache that fits in the processor's. */
-const checkCacheSizeKibibytes = 512
+/** A copy and a check read pages in order, so they are fastest with a cache that fits in the processor's. */
+const cacheSizeKibibytes = 512
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
 export function toDatabasePath(path: string): string {
@@ -62,16 +55,13 @@ export function toDatabasePath(path: string): string {
 /** Deletes a compressed snapshot and all of its temporary files. The jobs leave that to the main thread. */
 export async function removeSnapshotFiles(path: string): Promise<void> {
   await removeInSteps(path)
-  for (const sidecar of ['', '-journal', '-wal', '-shm']) await removeInSteps(toDatabasePath(path) + sidecar)
+  await removeWorkFiles(path)
 }
 
-function withFile<T>(path: string, flags: string, work: (descriptor: number) => T): T {
-  const descriptor = openSync(path, flags, ownerOnly)
-  try {
-    return work(descriptor)
-  } finally {
-    closeSync(descriptor)
-  }
+/** Deletes the temporary files of the snapshot at `path`, but not the snapshot. */
+export async function removeWorkFiles(path: string): Promise<void> {
+  await removeInSteps(toSecondHalfPath(path))
+  for (const sidecar of ['', '-journal', '-wal', '-shm']) await removeInSteps(toDatabasePath(path) + sidecar)
 }
 
 /**
@@ -98,23 +88,6 @@ export function createFileReader(
   }
 }
 
-/**
- * Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them.
- */
-function* readBlocks(descriptor: number): Generator<Uint8Array> {
-  const block = Buffer.allocUnsafe(blockSizeBytes)
-  for (let count = readSync(descriptor, block); count > 0; count = readSync(descriptor, block))
-    yield block.subarray(0, count)
-}
-
-function writeAll(descriptor: number, parts: Iterable<Uint8Array>): void {
-  const isFlushDue = createFlushCounter()
-  for (const bytes of parts) {
-    writeFileSync(descriptor, bytes)
-    if (isFlushDue(bytes.byteLength)) fdatasyncSync(descriptor)
-  }
-}
-
 /** A snapshot and its compressed form together take at most this multiple of the database's size. */
 const diskSpaceFactor = 2
 
@@ -124,22 +97,20 @@ function freeBytesAt(path: string): number {
 }
 
 /**
- * Writes a consistent, compressed snapshot to `job.path`. The caller deletes the uncompressed database.
+ * Writes a consistent, compressed snapshot to `job.path`. The caller deletes the temporary files.
  * @throws `disk-full` if a backup would use up the space that the log needs.
  */
-export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): CreatedSnapshot {
+export async function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Promise<CreatedSnapshot> {
   const file = toDatabasePath(job.path)
   try {
     const neededBytes = statSync(job.shopFile).size * diskSpaceFactor
     if (job.snapshot === 'backup' && freeBytes(dirname(file)) < neededBytes)
       throw new SoukError('disk-full', `a backup temporarily needs ${neededBytes} free bytes under --data`)
     // VACUUM INTO accepts an empty file and keeps its mode, so create it owner-only first.
-    withFile(file, 'ax', () => undefined)
+    writeFileSync(file, '', { flag: 'ax', mode: ownerOnly })
     copyDatabase(job, file)
     const state = stripFile(job, file)
-    withFile(file, 'r', (from) =>
-      withFile(job.path, 'ax', (to) => writeAll(to, compressBlocks(readBlocks(from)))),
-    )
+    await compressFile(file, job.path)
     return { state, sizeBytes: statSync(job.path).size }
   } catch (error) {
     throw translateError(job.path, error)
@@ -154,7 +125,7 @@ function copyDatabase(job: MakeJob, file: string): void {
   // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep
   // personal data that a later erasure would miss.
   shop.pragma('secure_delete = ON')
-  limitPageCache(shop)
+  shop.pragma(`cache_size = -${cacheSizeKibibytes}`)
   if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
   else shop.prepare('VACUUM INTO ?').run(file)
 }
@@ -165,14 +136,13 @@ function stripFile(job: MakeJob, file: string): SnapshotMetadata {
 }
 
 /** Decompresses, validates and fsyncs a received snapshot, so that installing it is only a rename. */
-export function prepareSnapshotFile(job: PrepareJob): ShopState {
+export async function prepareSnapshotFile(job: PrepareJob): Promise<ShopState> {
   const file = toDatabasePath(job.path)
   try {
-    withFile(job.path, 'r', (from) =>
-      withFile(file, 'ax', (to) => writeAll(to, decompressBlocks(createFileReader(from, job.isGrowing)))),
-    )
+    await using compressed = await open(job.path, 'r')
+    await decompressFile(createFileReader(compressed.fd, job.isGrowing), file)
     const state = validateFile(file, job)
-    withFile(file, 'r+', fsyncSync)
+    syncFile(file)
     checkpoint(job.shopFile)
     return state
   } catch (error) {
@@ -186,7 +156,7 @@ function validateFile(file: string, job: PrepareJob): ShopState {
   try {
     // Closing the last connection checkpoints the WAL, so that a single rename moves all data.
     using copy = closing(new Database(file))
-    copy.pragma(`cache_size = -${checkCacheSizeKibibytes}`)
+    copy.pragma(`cache_size = -${cacheSizeKibibytes}`)
     prepareDatabase(copy, file, job.layout.schemas.shop, 'whole')
     return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } catch (error) {

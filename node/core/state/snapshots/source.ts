@@ -6,7 +6,13 @@ import { flushWhile, removeInSteps } from '../large-files.ts'
 import type { Layout } from '../layout.ts'
 import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
 import { splitIntoBlocks, compressBlocks } from './format.ts'
-import { removeSnapshotFiles, toDatabasePath, type CreatedSnapshot, type MakeJob } from './jobs.ts'
+import {
+  removeSnapshotFiles,
+  removeWorkFiles,
+  toDatabasePath,
+  type CreatedSnapshot,
+  type MakeJob,
+} from './jobs.ts'
 import { copyPublicRows } from './public-rows.ts'
 import type { SnapshotThreads } from './thread.ts'
 
@@ -41,7 +47,7 @@ async function createFile(
   const { path } = job
   try {
     const created = await flushWhile(toDatabasePath(path), threads.make(job))
-    await removeInSteps(toDatabasePath(path))
+    await removeWorkFiles(path)
     return { ...created, file: await open(path, 'r') }
   } catch (error) {
     // After closing, the directory may belong to the node's next run, which uses the same names.

@@ -6,14 +6,14 @@ import { createSnapshotFile } from '../../../../node/core/state/snapshots/jobs.t
 import { application } from '../../../../node/modules.ts'
 import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
 
-test('a backup leaves the last free disk space to the log, but a snapshot for a member may use it', () => {
+test('a backup leaves the last free disk space to the log, but a member’s snapshot may use it', async () => {
   const directory = temporaryDirectory()
   openStores(directory, options()).close()
   const job = { kind: 'make', shopFile: join(directory, 'shop.db'), path: join(directory, 'copy') } as const
   const before = readdirSync(directory)
-  const make = (snapshot: 'backup' | 'full') => () =>
+  const make = (snapshot: 'backup' | 'full') =>
     createSnapshotFile({ ...job, snapshot, layout: application.layout }, () => 100_000)
-  expect(make('backup')).toThrow(expect.objectContaining({ code: 'disk-full' }))
+  await expect(make('backup')).rejects.toMatchObject({ code: 'disk-full' })
   expect(readdirSync(directory)).toEqual(before)
-  expect(make('full')).not.toThrow()
+  await make('full')
 })

@@ -1,0 +1,93 @@
+/** Compresses and decompresses the files of snapshots. It blocks, so it runs in worker threads. */
+
+import { readSync, statSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { ownerOnly } from '../../sqlite/open.ts'
+import { Thread } from '../../thread.ts'
+import { createFlushCounter } from '../large-files.ts'
+import { blockSizeBytes, compressBlocks, decompressBlocks } from './format.ts'
+
+/** From this size on, a second thread saves more time than its start takes. */
+export const splitSizeBytesMin = 64 * 1024 * 1024
+
+/** The bytes of the file `from` that are appended to the file `to`. By default, all of them. */
+export type Part = {
+  readonly from: string
+  readonly to: string
+  readonly start?: number
+  readonly end?: number
+}
+
+/** Returns the path of the temporary file in which `compressFile` collects the second half of `path`. */
+export function toSecondHalfPath(path: string): string {
+  return `${path}.half`
+}
+
+/** Compresses a file into a new one. A second thread compresses the second half of a large file. */
+export async function compressFile(from: string, to: string): Promise<void> {
+  const { size } = statSync(from)
+  if (size < splitSizeBytesMin) return await compressPart({ from, to })
+  const middle = Math.floor(size / 2)
+  const secondHalf = toSecondHalfPath(to)
+  // The thread inherits the priority of this one, and ends with it.
+  const thread = new Thread<Part, null>(new URL('./compression-worker.ts', import.meta.url))
+  const halves = [
+    thread.call({ from, to: secondHalf, start: middle }),
+    compressPart({ from, to, end: middle }),
+  ]
+  // After a failure, the caller deletes the files, so neither half may still be writing.
+  await Promise.allSettled(halves)
+  await Promise.all(halves)
+  await using file = await open(secondHalf, 'r')
+  await append(to, readBlocks(file.fd))
+}
+
+/** Compresses a part of a file. */
+export async function compressPart({ from, to, start, end }: Part): Promise<void> {
+  await using file = await open(from, 'r')
+  const position = { isFirst: start === undefined, isLast: end === undefined }
+  await append(to, compressBlocks(readBlocks(file.fd, start, end), position))
+}
+
+/** Decompresses a snapshot into a new file. Takes `read`, and throws, like `decompressBlocks`. */
+export async function decompressFile(read: (sizeBytes: number) => Uint8Array, to: string): Promise<void> {
+  await append(to, freeAfterUse(decompressBlocks(read)))
+}
+
+/**
+ * Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them.
+ */
+function* readBlocks(descriptor: number, start = 0, end = Infinity): Generator<Uint8Array> {
+  const block = Buffer.allocUnsafe(blockSizeBytes)
+  for (let offset = start; offset < end;) {
+    const count = readSync(descriptor, block, 0, Math.min(blockSizeBytes, end - offset), offset)
+    if (count === 0) return
+    yield block.subarray(0, count)
+    offset += count
+  }
+}
+
+/** Frees each full block at once, so that the next gets the same memory, which the processor has cached. */
+function* freeAfterUse(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
+  for (const block of blocks) {
+    yield block
+    if (block.byteLength >= blockSizeBytes) (block.buffer as ArrayBuffer).transfer(0)
+  }
+}
+
+/** Appends to a file that only its owner can read. It flushes one step while it writes the next. */
+async function append(path: string, parts: Iterable<Uint8Array>): Promise<void> {
+  await using file = await open(path, 'a', ownerOnly)
+  const isFlushDue = createFlushCounter()
+  let flushing = Promise.resolve()
+  try {
+    for (const bytes of parts) {
+      writeFileSync(file.fd, bytes)
+      if (!isFlushDue(bytes.byteLength)) continue
+      await flushing
+      flushing = file.datasync()
+    }
+  } finally {
+    await flushing
+  }
+}

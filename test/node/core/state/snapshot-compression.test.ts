@@ -1,0 +1,42 @@
+import { hash } from 'node:crypto'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import {
+  compressFile,
+  decompressFile,
+  splitSizeBytesMin,
+  toSecondHalfPath,
+} from '../../../../node/core/state/snapshots/compression.ts'
+import { compressBlocks, createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
+import { temporaryDirectory } from '../../../fixtures/stores.ts'
+
+/** Writes a file in which no two pages are alike. */
+function prepare(sizeBytes: number) {
+  const from = join(temporaryDirectory(), 'from')
+  const bytes = Buffer.alloc(sizeBytes, 'abc')
+  for (let offset = 0; offset < sizeBytes; offset += 4_096) bytes.write(String(offset), offset)
+  writeFileSync(from, bytes)
+  const expectSame = async (compressed: Iterable<Uint8Array>): Promise<void> => {
+    await decompressFile(createChunkReader(compressed), `${from}.back`)
+    expect(hash('sha1', readFileSync(`${from}.back`))).toBe(hash('sha1', bytes))
+  }
+  return { from, to: `${from}.compressed`, bytes, expectSame }
+}
+
+test('the halves that two threads compress make one snapshot', async () => {
+  const { from, to, expectSame } = prepare(splitSizeBytesMin + 4_099)
+  await compressFile(from, to)
+  await expectSame([readFileSync(to)])
+})
+
+test('a failure of the second thread fails the snapshot', async () => {
+  const { from, to } = prepare(splitSizeBytesMin)
+  mkdirSync(toSecondHalfPath(to))
+  await expect(compressFile(from, to)).rejects.toThrow(/EISDIR.*open/)
+})
+
+test('blocks of 1 MiB, which 1.0.0-rc.3 writes, are decompressed', async () => {
+  const { bytes, expectSame } = prepare(1024 * 1024)
+  await expectSame(compressBlocks([bytes]))
+})

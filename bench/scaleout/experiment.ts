@@ -95,11 +95,15 @@ export class Experiment {
   /** Measures a steady flow of visits at the current size. */
   async measureFlow() {
     const { urls } = this.#cluster
+    let loadPercent = 0
     const perSecond = visitsPerNodeSecond * urls.length
     const { spentMs, elapsedMs } = await this.visits.whileArriving(perSecond, async () => {
       await sleep(this.#scale(rampMs))
       this.visits.changes = []
-      return await this.#watch(() => sleep(this.#scale(steadyMs)))
+      const watched = await this.#watch(() => sleep(this.#scale(steadyMs)))
+      const [view] = await this.#cluster.views()
+      loadPercent = Math.max(...view!.members.map((member) => member.loadPercent ?? 0))
+      return watched
     })
     const { changes } = this.visits
     const getZone = (url: string): string => cycle(zones, urls.indexOf(url))
@@ -107,6 +111,8 @@ export class Experiment {
     return {
       visitMs: sum(spentMs) / ((perSecond * elapsedMs) / 1_000),
       idlePercent: (100 * sum(this.#idle)) / urls.length,
+      // An event loop that waits for a core counts as loaded, and an overloaded node passes shoppers on.
+      loadPercent,
       skew: toSkew(spentMs),
       ownZonePercent: (100 * inZone.length) / changes.length,
     }

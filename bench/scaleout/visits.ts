@@ -34,8 +34,9 @@ export class Visits {
   }
 
   async #send(path: string, request: Request, url = this.#random.pick(this.urls)): Promise<Response | null> {
-    const response = await this.#cluster.http.send(url, path, request).catch(() => null)
-    if (response !== null && response.status < 300) return response
+    const response = await this.#cluster.http.send(url, path, request).catch(String)
+    if (typeof response !== 'string' && response.status < 300) return response
+    console.error(`${url}${path} failed: ${typeof response === 'string' ? response : response.body}`)
     this.failures += 1
     return null
   }

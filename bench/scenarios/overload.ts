@@ -72,10 +72,15 @@ export const overload = defineScenario({
 export const unevenOverload = defineScenario({
   cluster: { nodes: 3, disablesBudgets: true },
   figures: { goodput: { name: 'requests served', unit: '/s', showsRatio: true }, moves: needlessMoves },
-  run: ({ scale, alternate }) =>
-    alternate(1, async (cluster) => {
-      await importCatalog(cluster, generateCatalog(0, scale(500)), scale(500))
+  async run({ clusters, scale, alternate }) {
+    await mapBoth(clusters, (cluster) => importCatalog(cluster, generateCatalog(0, scale(500)), scale(500)))
+    return await alternate(3, async (cluster) => {
       const guests = await createGuests(cluster, scale(1_000))
-      return await withMoves(cluster, () => offer(cluster, guests, overloadConnections, scale(30_000)))
-    }),
+      const sample = await withMoves(cluster, () =>
+        offer(cluster, guests, overloadConnections, scale(30_000)),
+      )
+      cluster.http.disconnect()
+      return sample
+    })
+  },
 })

@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster.ts'
 import { measuredSizes, referenceSize, renderScaling } from '../scaleout/document.ts'
 import { Experiment, zones } from '../scaleout/experiment.ts'
 import { productsCount } from '../scaleout/visits.ts'
-import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
+import { defineScenario, mapBoth, needlessMoves, noise, type Run } from '../scenario.ts'
 import { cycle, generateCatalog, importCatalog, putLamp } from '../shop.ts'
 
 const noCosts = { fixedMs: Number.NaN, sharedMs: Number.NaN }
@@ -41,7 +41,12 @@ async function measureCurve({ clusters, scale }: Run) {
     await putLamp(small)
     const experiment = await startExperiment(cluster, scale)
     const reference = await startExperiment(small, scale)
-    return { experiment, reference, sample: { [`cost${referenceSize}`]: 1 } as Record<string, number> }
+    return {
+      cluster,
+      experiment,
+      reference,
+      sample: { [`cost${referenceSize}`]: 1 } as Record<string, number>,
+    }
   })
   await mapBoth(
     sides,
@@ -88,10 +93,11 @@ export const scaleout = defineScenario({
     },
     ownZonePercent: { name: 'cart changes with a home in the shopper’s zone', unit: '%', value: { min: 90 } },
     failures: { name: 'failed requests', unit: '', value: { max: 0 }, isCount: true },
+    moves: needlessMoves,
   },
   renderAppendix: renderScaling,
   async run(run) {
-    return await mapBoth(await measureCurve(run), async ({ experiment, reference, sample }) => {
+    return await mapBoth(await measureCurve(run), async ({ cluster, experiment, reference, sample }) => {
       const { visit, order, primaryIdlePercent } = await experiment.measureBursts().catch(skipBursts)
       const {
         cost12 = Number.NaN,
@@ -106,7 +112,9 @@ export const scaleout = defineScenario({
         orderFixedMs: order.fixedMs,
       }
       const failures = experiment.visits.failures + reference.visits.failures
-      return [{ ...sample, ...costs, cost12, skew, joinSkew, ownZonePercent, failures, primaryIdlePercent }]
+      // The first election is no move.
+      const counts = { failures, moves: (await cluster.countMoves()) - 1 }
+      return [{ ...sample, ...costs, ...counts, cost12, skew, joinSkew, ownZonePercent, primaryIdlePercent }]
     })
   },
 })

@@ -43,17 +43,18 @@ export class RoundTrips {
 
   /** Takes a sample of the links to some of `peers`, and returns their delays. Call it once a second. */
   sample(peers: readonly MemberId[]): Map<MemberId, number> {
-    const { primaryTracker } = this.#options
+    const { primaryTracker, selfId } = this.#options
     const voters = peers.filter((id) => primaryTracker.voters().includes(id))
     const probed = [...new Set([...voters, ...peers])].slice(0, Math.max(probedPeersMin, voters.length))
     this.#links = new Map(probed.map((id) => [id, this.#links.get(id) ?? this.#createLink()]))
     this.#updateZoneDistances()
     for (const { meter, samples, hasFailed, distanceMs } of this.#links.values())
       samples.add((hasFailed ? probeTimeoutMs : meter.latestMs) - Math.min(distanceMsMax, distanceMs))
-    // Only the other links tell which end of a slow one is the cause, so they are probed as often.
-    const isCalm = this.#links.values().every(({ samples }) => samples.isCalm)
+    // Only the primary's other links tell whether it is the cause of a slow one, so it probes them as often.
+    const probesAll =
+      primaryTracker.primary()?.id === selfId && this.#links.values().some(({ samples }) => !samples.isCalm)
     for (const [id, link] of this.#links) {
-      const isDue = !isCalm || link.meter.idleMs >= calmProbeIntervalMs
+      const isDue = probesAll || !link.samples.isCalm || link.meter.idleMs >= calmProbeIntervalMs
       if (isDue && !link.meter.isWaiting) void this.#probe(id, link)
     }
     return new Map(this.#links.entries().map(([id, { samples }]) => [id, samples.medianMs]))

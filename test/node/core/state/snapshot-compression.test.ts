@@ -33,7 +33,7 @@ test('the halves that two threads compress make one snapshot', async () => {
 test('a failure of the second thread fails the snapshot', async () => {
   const { from, to } = prepare(splitSizeBytesMin)
   mkdirSync(toSecondHalfPath(to))
-  await expect(compressFile(from, to)).rejects.toThrow(/EISDIR.*open/)
+  await expect(compressFile(from, to)).rejects.toThrow("half: can't be used (EISDIR)")
 })
 
 test('blocks of 1 MiB, which 1.0.0-rc.3 writes, are decompressed', async () => {

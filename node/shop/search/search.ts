@@ -38,6 +38,7 @@ function hashTexts(...texts: readonly string[]): string {
 export class SearchService {
   readonly #rows: StockRows & SearchRows
   readonly #loader: ProductLoader
+  #fullLoads = 0
   /** The results of an overdue index change with every step of its loading. */
   readonly #version = () => (this.#rows.textIndex.isOverdue ? null : this.#rows.products.generation)
   readonly #stockVersion = () => {
@@ -89,8 +90,9 @@ export class SearchService {
     const texts = new StructureCache(context, 'search-index', shop.textIndex)
     StructureCache.keepSaved(context, [columns, texts])
     this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex, { columns, texts })
-    void this.#loader.load()
-    shop.replaced.on(() => void this.#loader.load())
+    this.#loadAll()
+    shop.replaced.on(() => this.#loadAll())
+    core.readiness.add(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
     // Otherwise the first list after an import would block the event loop to load all changed products.
     every(clock, prepareListsIntervalMs, () => void this.#loader.load())
     const loadSynonyms = (): void => {
@@ -100,6 +102,18 @@ export class SearchService {
     }
     loadSynonyms()
     settings.onChange(loadSynonyms)
+  }
+
+  /**
+   * Loads a catalog that is new to this process. Every list waits for that, so the node is not ready until
+   * then. An import is different, because all nodes load it at the same time.
+   */
+  #loadAll(): void {
+    void this.#loader.load()
+    const loading = this.#loader.loadingLists()
+    if (loading === null) return
+    this.#fullLoads += 1
+    void loading.finally(() => (this.#fullLoads -= 1))
   }
 
   /**

@@ -100,20 +100,20 @@ export class SlownessMonitor {
 
   /**
    * Returns the delay that most links of this node have. The link to the primary counts by itself, because
-   * every order crosses it, unless the primary may be the cause. A single link says nothing about which of its
-   * ends is slow.
+   * every order crosses it, unless the primary may be the cause. A node's only link counts in no other way,
+   * because either of its ends may be slow.
    */
   #sampleNetwork(peers: readonly MemberId[]): number {
     const { failureDetector, primaryTracker, roundTrips, selfId } = this.#options
     const delaysMs = roundTrips.sample(peers)
-    if (peers.length < 2) return 0
+    const toMostMs = peers.length < 2 ? 0 : lowerMedian([...delaysMs.values()])
     const primary = primaryTracker.primary()?.id ?? selfId
     const toPrimaryMs = delaysMs.get(primary) ?? 0
     const { loadPercent = 0, delayMs = 0, peakDelayMs = 0 } = failureDetector.lastHeartbeat(primary) ?? {}
     // A slow node ignores the peak, or it would return after each packet that the primary loses.
     const primaryMs = this.#cause === null ? Math.max(delayMs, peakDelayMs) : delayMs
     const isLinkAtFault = loadPercent < busyPrimaryPercent && isFarFaster(primaryMs, toPrimaryMs)
-    return Math.max(lowerMedian([...delaysMs.values()]), isLinkAtFault ? toPrimaryMs : 0)
+    return Math.max(toMostMs, isLinkAtFault ? toPrimaryMs : 0)
   }
 
   #isBusy(): boolean {

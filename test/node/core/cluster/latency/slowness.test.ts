@@ -122,6 +122,17 @@ test('of the two ends of a lossy link, the primary stays', async () => {
   expect(listSlow(cluster)).toEqual(['n3'])
 })
 
+test('a secondary that has lost one link, and loses packets on the other, is slow', async () => {
+  const cluster = await stockedCluster(3, { seed: 1 })
+  const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
+  await cluster.makePrimary(n1)
+  await cluster.runFor(6_000)
+  degradeLinks(cluster, n3, [n1], { loss: 0.5 })
+  degradeLinks(cluster, n3, [n2], { frameSizeBytesMax: 1 })
+  await cluster.runFor(30_000)
+  expect(listSlow(cluster)).toEqual(['n3'])
+})
+
 // With these seeds, one link is slow for long enough, before most of them are.
 test.for([1, 3, 4])('moderate loss at the primary is not blamed on a secondary (seed %i)', async (fixed) => {
   const cluster = await stockedCluster(3, { seed: fixed })

@@ -61,6 +61,8 @@ export function toUnedited(order: OrderRecord): OrderRecord {
 export class OrderBook {
   readonly #options: OrderBookOptions
   readonly all: PlacedOrder[] = []
+  /** The orders that were sent again after their decision. */
+  readonly #resent = new Set<OrderId | null>()
 
   constructor(options: OrderBookOptions) {
     this.#options = options
@@ -117,10 +119,21 @@ export class OrderBook {
     }
   }
 
+  /**
+   * Returns the units of a line that the cart shows as reserved for the retry of a decided order. A home
+   * server that reaches no primary can't know the decision, and releases them when it learns it.
+   */
+  countReservedByRetries({ ordering }: CartView, line: VariantId): number {
+    return ordering
+      .flatMap(({ order, items }) => (this.#resent.has(order) ? items : []))
+      .reduce((sum, item) => sum + (nameLine(item) === line ? item.quantity : 0), 0)
+  }
+
   /** Sends or resends an order. */
   async send(order: PlacedOrder, model: CartModel): Promise<void> {
     const { client, cluster } = this.#options
     const { user, request } = order
+    if (order.decided) this.#resent.add(order.id)
     const ending = order.decided ? null : model.beginRemoval('all', request.key as OrderId)
     cluster.note(`${request.key} order ${request.hash.slice(0, 6)} …`)
     const { outcome, ended, sole, servedBy } = await client.callHome(user, (api, incarnation) =>

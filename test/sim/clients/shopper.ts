@@ -233,7 +233,8 @@ export class SimShopper {
       const quantity = shown.get(variant) ?? 0
       const { least, most } = this.model.limits(variant, view)
       const where = `${what}: at ${view.node} epoch ${view.epoch} ${quantity} of ${variant}`
-      if (quantity < least) cluster.violation(`P5: ${where}, at least ${least} were acknowledged`)
+      if (quantity + this.orders.countReservedByRetries(cart, variant) < least)
+        cluster.violation(`P5: ${where}, at least ${least} were acknowledged`)
       if (quantity > most) cluster.violation(`P6: ${where}, at most ${most} can be there`)
     }
   }

@@ -16,6 +16,9 @@ type Reply<Value> =
 /** A worker that is running. `ended` aborts, with the reason, when it has failed or exited. */
 type Running = { readonly worker: Worker; readonly ended: AbortSignal }
 
+/** The uses of all threads that have not ended yet. */
+let usesInProcess = 0
+
 /** A worker thread that starts when it is used, also after a failure, and ends after `idleMs` without use. */
 export class Thread<Request, Response = never> {
   readonly #url: URL
@@ -67,8 +70,10 @@ export class Thread<Request, Response = never> {
     const running = this.isRunning ? this.#running! : (this.#running = this.#start())
     running.worker.ref()
     this.#users += 1
+    usesInProcess += 1
     const release = (): void => {
       this.#users -= 1
+      usesInProcess -= 1
       if (this.#users === 0) this.#onIdle()
     }
     return { ...running, [Symbol.dispose]: release }
@@ -102,6 +107,18 @@ export class Thread<Request, Response = never> {
     else if (this.#idleMs < Infinity)
       this.#idleTimer = setTimeout(() => void this.terminate(), this.#idleMs).unref()
   }
+}
+
+/**
+ * Ends the process without waiting for its threads. `process.exit` waits for one that is in native code, and
+ * SQLite takes minutes to check or copy a large database. `execve` ends all threads, and unlike a signal it
+ * leaves the exit code to us.
+ */
+export function exitProcess(code: number): never {
+  // This listener is the last, so the others have flushed the log by then.
+  if (usesInProcess > 0)
+    process.on('exit', () => process.execve?.('/bin/sh', ['sh', '-c', `exit ${code}`], {}))
+  process.exit(code)
 }
 
 /** Handles the requests to this thread, one at a time. A result of `undefined` sends no response. */

@@ -1,6 +1,7 @@
 /** The two ways in which a node process ends: a graceful shutdown, or an exit after a failure. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { exitProcess } from '../core/thread.ts'
 import type { ProcessLog } from '../util/log-level.ts'
 import type { ProcessParts } from './context.ts'
 
@@ -49,7 +50,7 @@ export class Shutdown {
       stores.close()
       clearTimeout(timer)
       logger.info({}, 'stopped')
-      process.exit(0)
+      exitProcess(0)
     } catch (error) {
       failUnlessFenced(this.#parts, error, 'stopping failed')
     }
@@ -60,7 +61,7 @@ export class Shutdown {
 export function fail(logger: ProcessLog, error: unknown, what: string): never {
   const reason = error instanceof Error ? error.message : String(error)
   logger.error({ reason, stack: error instanceof Error ? error.stack : undefined }, what)
-  process.exit(exitFailed)
+  exitProcess(exitFailed)
 }
 
 /**

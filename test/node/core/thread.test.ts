@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { expect, onTestFinished, test } from 'vitest'
 import { Thread } from '../../../node/core/thread.ts'
 import { SoukError, StorageError } from '../../../node/util/errors.ts'
@@ -32,4 +34,18 @@ test('an exit or an abort fails the call, and the next one starts a thread', { t
   const id = await thread.call('id')
   await expect(thread.call('silence', AbortSignal.abort(new Error('late')))).rejects.toThrow('late')
   expect(await thread.call('id')).toBeGreaterThan(id)
+})
+
+test('the process exits with its code while a thread is in native code', async () => {
+  // The thread says that it has begun, and then blocks on the standard input, which stays open.
+  const work = `import { spawnSync } from 'node:child_process'
+    spawnSync('sh', ['-c', 'echo; read line'], { stdio: 'inherit' })`
+  const program = `import { Thread, exitProcess } from '${import.meta.resolve('../../../node/core/thread.ts')}'
+    process.on('SIGTERM', () => exitProcess(3))
+    new Thread(new URL("data:text/javascript,${encodeURIComponent(work)}")).call(null)`
+  const child = spawn(process.execPath, ['--eval', program])
+  onTestFinished(() => void child.stdin.end())
+  await once(child.stdout, 'data')
+  child.kill()
+  expect(await once(child, 'exit')).toEqual([3, null])
 })

@@ -1,11 +1,20 @@
 /** The readiness probe. Modules add checks, and the first failing check gives the reason. */
 export class Readiness {
   readonly #checks: (() => string | null)[] = []
+  readonly #ingressChecks: (() => string | null)[] = []
   #isStarted = false
 
   /** Adds a check, which returns null if it passes and the reason otherwise. */
   add(check: () => string | null): void {
     this.#checks.push(check)
+  }
+
+  /**
+   * Like `add`, for a check that only keeps load balancers and browsers away. The node still works as a home
+   * server and as the primary.
+   */
+  addForIngress(check: () => string | null): void {
+    this.#ingressChecks.push(check)
   }
 
   /** Marks the node as listening. */
@@ -15,11 +24,19 @@ export class Readiness {
 
   /** Returns why the node is not ready, or null if it is. */
   reason(): string | null {
-    if (!this.#isStarted) return 'starting'
-    for (const check of this.#checks) {
-      const reason = check()
-      if (reason !== null) return reason
-    }
-    return null
+    return this.#isStarted ? findReason(this.#checks) : 'starting'
   }
+
+  /** Returns why requests should enter the cluster at another node, or null. */
+  ingressReason(): string | null {
+    return this.reason() ?? findReason(this.#ingressChecks)
+  }
+}
+
+function findReason(checks: readonly (() => string | null)[]): string | null {
+  for (const check of checks) {
+    const reason = check()
+    if (reason !== null) return reason
+  }
+  return null
 }

@@ -74,7 +74,7 @@ export class PortGate {
 
   #findImpairment(): Impairment | null {
     const { readiness, certificates, primaryTracker } = this.#options
-    const reason = readiness.reason()
+    const reason = readiness.ingressReason()
     if (reason !== null) return { kind: 'not-ready', reason }
     if (certificates.status()?.state === 'expired')
       return { kind: 'expired', reason: 'its certificate has expired' }

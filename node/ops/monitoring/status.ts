@@ -209,7 +209,7 @@ export class StatusReporter {
   /** Returns the result of `/readyz`. A missing primary does not make a node unready. */
   ready(): { ready: boolean; reason: string; isRemoved: boolean } {
     const { readiness, members, selfId } = this.#options
-    const reason = readiness.reason()
+    const reason = readiness.ingressReason()
     return { ready: reason === null, reason: reason ?? 'ready', isRemoved: members.isRemoved(selfId) }
   }
 

@@ -92,7 +92,7 @@ export class SearchService {
     this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex, { columns, texts })
     this.#loadAll()
     shop.replaced.on(() => this.#loadAll())
-    core.readiness.add(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
+    core.readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
     // Otherwise the first list after an import would block the event loop to load all changed products.
     every(clock, prepareListsIntervalMs, () => void this.#loader.load())
     const loadSynonyms = (): void => {

@@ -12,7 +12,9 @@ test('loading the products makes a node unready only after a start or a snapshot
     loading.mockReturnValue(loaded.promise)
     await cause()
     await cluster.runFor(3_000)
-    const reason = host.parts.readiness.reason()
+    const { reason } = host.api.cluster.ready()
+    // A drain would move the primary role.
+    expect(host.parts.draining.ownReason()).toBeNull()
     loaded.resolve()
     await cluster.poll('the node is ready', () => host.api.cluster.ready().ready)
     return reason
@@ -20,5 +22,5 @@ test('loading the products makes a node unready only after a start or a snapshot
   host.kill()
   expect(await findReason(() => host.start())).toBe('is loading its products')
   expect(await findReason(() => host.parts.shop.replaced.emit('full'))).toBe('is loading its products')
-  expect(await findReason(() => cluster.run(changeCatalog(host)))).toBeNull()
+  expect(await findReason(() => cluster.run(changeCatalog(host)))).toBe('ready')
 })

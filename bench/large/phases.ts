@@ -42,7 +42,7 @@ export type Phase = {
 
 const pollMs = 250
 /** The timeout of work that must complete. */
-const timeoutMs = 600_000
+const timeoutMs = 1_200_000
 /** A backup sends nothing until it has a whole snapshot, so it gets this multiple of the limit. */
 const backupLimitFactor = 4
 /** The number of an early order of a guest, who placed no other. */

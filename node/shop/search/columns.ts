@@ -35,13 +35,17 @@ const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, 
 const newNamesMax = 100_000
 
 /**
- * Calls `read` for the rows of one step, until it reports that it reached the end. Returns whether rows may
- * be left.
+ * Calls `read` for the rows of one step, until it reports that it reached the end, or `isTimeUp`. Returns
+ * whether rows may be left.
  */
-function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: boolean }): boolean {
+function readStep(
+  isTimeUp: () => boolean,
+  read: () => { readonly rows: readonly Row[]; readonly isEnd: boolean },
+): boolean {
   for (let count = 0, length = 0; count < stepRows && length < stepLengthMax; count += queryRows) {
     const { rows, isEnd } = read()
     if (isEnd) return false
+    if (isTimeUp()) break
     for (const { json } of rows) length += json.length
   }
   return true
@@ -106,6 +110,8 @@ export class ProductColumns implements Cacheable {
     created: this.#orderBy((id) => this.created[id] ?? 0),
     handle: this.#orderBy(() => 0),
   }
+  /** The limit of the current step, for the generator of a full load. */
+  #isTimeUp = (): boolean => false
 
   constructor(connection: Connection, products: ProductTable, availability: AvailabilityTable) {
     this.soldOut = new SoldOutColumn(connection, availability)
@@ -185,21 +191,22 @@ export class ProductColumns implements Cacheable {
 
   /** Loads all pending changes synchronously. */
   refresh(): void {
-    while (this.#step()) continue
+    while (this.#step(() => false)) continue
     // An open transaction may still roll back the rows just loaded, so make the next refresh compare them.
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
   /**
    * Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when up to date.
+   * The step ends early once `isTimeUp`, as when its rows must come from a busy disk.
    */
-  prepare(): boolean {
+  prepare(isTimeUp = (): boolean => false): boolean {
     if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
       // Increment the generation to invalidate cached results, whose codes the rebuild changes.
       this.#products.invalidate()
       this.#startFullLoad(this.#loadAll())
     }
-    return this.#step()
+    return this.#step(isTimeUp)
   }
 
   #countNames(): number {
@@ -207,7 +214,8 @@ export class ProductColumns implements Cacheable {
     return pools.reduce((sum, { texts }) => sum + texts.length, 0)
   }
 
-  #step(): boolean {
+  #step(isTimeUp: () => boolean): boolean {
+    this.#isTimeUp = isTimeUp
     if (this.#database !== this.#connection.database)
       this.#startFullLoad(this.#fullLoad === null && this.end > 0 ? this.#check() : this.#loadAll())
     if (this.#fullLoad !== null) {
@@ -218,10 +226,10 @@ export class ProductColumns implements Cacheable {
       this.#database = database
       return true
     }
-    if (this.generation === this.#products.generation) return this.soldOut.step(this.variants)
+    if (this.generation === this.#products.generation) return this.soldOut.step(this.variants, isTimeUp)
     const dirtyIds: number[] = []
     const changed: Row[] = []
-    const hasMore = readStep(() => {
+    const hasMore = readStep(isTimeUp, () => {
       const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
       for (const id of ids) this.#dirtyIds?.delete(id)
       const rows = this.#connection.all<Row>(rowsByIdSql, JSON.stringify(ids))
@@ -232,7 +240,7 @@ export class ProductColumns implements Cacheable {
     if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
     if (hasMore) return true
     this.generation = this.#products.generation
-    return this.soldOut.step(this.variants)
+    return this.soldOut.step(this.variants, isTimeUp)
   }
 
   /**
@@ -318,7 +326,7 @@ export class ProductColumns implements Cacheable {
       this.loadedRows += rows.length
       return { rows, isEnd: rows.length < queryRows }
     }
-    while (readStep(read)) yield
+    while (readStep(this.#isTimeUp, read)) yield
     this.#namesMax = this.#countNames() + newNamesMax
     const { handle, ...others } = this.orders
     yield* handle.build(Int32Array.from(ids), { isInHandleOrder: false })

@@ -98,8 +98,8 @@ export class ProductLists {
   }
 
   /** Loads the next batch of products into memory. Returns false when none are left to load. */
-  prepare(): boolean {
-    return this.#columns.prepare()
+  prepare(isTimeUp?: () => boolean): boolean {
+    return this.#columns.prepare(isTimeUp)
   }
 
   /**

@@ -12,6 +12,8 @@ const indexWaitMs = 1_000
  * times as long, until V8 has optimized their code.
  */
 const indexSlice = { stepsMax: 4, msMax: 8 }
+/** A step of the columns takes half of this, unless it waits for the disk. */
+const listsStepMsMax = 20
 
 /** Runs `step` once per event loop tick, until it returns false. */
 class SteppedTask {
@@ -65,7 +67,10 @@ export class ProductLoader {
     this.#clock = clock
     this.#index = index
     this.#logger = logger
-    this.#lists = new SteppedTask(clock, () => lists.prepare())
+    this.#lists = new SteppedTask(clock, () => {
+      const endMs = clock.monotonicMs() + listsStepMsMax
+      return lists.prepare(() => clock.monotonicMs() >= endMs)
+    })
     this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && this.#indexSlice())
   }
 

@@ -3,8 +3,10 @@ import type { AvailabilityTable } from '../stock/availability-table.ts'
 import { ListColumn } from './arrays.ts'
 import type { VariantColumns } from './variant-columns.ts'
 
-/** Variants that are looked up per step. It takes a few milliseconds. */
-const stepVariants = 1_000
+/** Variants per query. Each may be on other pages of the file, which may not be cached. */
+const queryVariants = 25
+/** Queries per step. They take a few milliseconds if the pages are cached. */
+const stepQueries = 40
 /** With more changed variants than this, all sold-out ones are loaded again. */
 const dirtyMax = 50_000
 
@@ -69,13 +71,19 @@ export class SoldOutColumn {
   }
 
   /** Performs one step of loading. `variants` must be up to date. Returns whether more is left. */
-  step(variants: VariantColumns): boolean {
+  step(variants: VariantColumns, isTimeUp: () => boolean): boolean {
+    for (let count = 1; this.#query(variants); count += 1)
+      if (count === stepQueries || isTimeUp()) return true
+    return false
+  }
+
+  #query(variants: VariantColumns): boolean {
     if (this.#after !== null) {
-      const rows = this.#connection.all<Row>(pageSql, this.#after, stepVariants)
+      const rows = this.#connection.all<Row>(pageSql, this.#after, queryVariants)
       this.#apply(variants, rows)
-      this.#after = rows.length < stepVariants ? null : rows.at(-1)!.variant
+      this.#after = rows.length < queryVariants ? null : rows.at(-1)!.variant
     } else if (this.#dirty.size > 0) {
-      const ids = this.#dirty.values().take(stepVariants).toArray()
+      const ids = this.#dirty.values().take(queryVariants).toArray()
       const rows = this.#connection.all<Row>(byIdSql, JSON.stringify(ids))
       this.#apply(variants, rows)
       for (const id of ids) this.#dirty.delete(id)

@@ -7,7 +7,7 @@ import type { Cacheable, Part } from './parts.ts'
  * The hash of the code that fills and lays out the cached structures. A test fails with the new value when
  * that changes.
  */
-export const sourceHash = '61f15cef4f7281ab'
+export const sourceHash = '9ffb5026da219a67'
 /** A catalog with fewer row ids is loaded in a tenth of a second, and has no cache. */
 export const cachedRowsMin = 1_000
 /**

@@ -201,3 +201,18 @@ test('a large catalog is loaded in steps, including changes made between steps',
   ).toEqual([1, 2])
   expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
 })
+
+test('a step of loading ends when its time is up, and the next continues', () => {
+  const stores = memoryStores()
+  const { shop } = stores
+  const query = { sort: 'title', limit: 1_000 } as const
+  // The first round is a full load, and the second one of changes.
+  for (const version of [1, 2]) {
+    put(shop, ...Array.from({ length: 100 }, (_, at) => product(`p${at}`, version, { title: `${version}` })))
+    const before = shop.productColumns.loadedRows
+    shop.lists.prepare(() => true)
+    expect(shop.productColumns.loadedRows - before).toBeLessThan(50)
+    while (shop.lists.prepare(() => true)) continue
+    expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
+  }
+})

@@ -46,7 +46,7 @@ export async function compressFile(from: string, to: string): Promise<void> {
 export async function compressPart({ from, to, start, end }: Part): Promise<void> {
   await using file = await open(from, 'r')
   const position = { isFirst: start === undefined, isLast: end === undefined }
-  await append(to, compressBlocks(readBlocks(file.fd, start, end), position))
+  await append(to, freeAfterUse(compressBlocks(readBlocks(file.fd, start, end), position)))
 }
 
 /** Decompresses a snapshot into a new file. Takes `read`, and throws, like `decompressBlocks`. */
@@ -67,11 +67,11 @@ function* readBlocks(descriptor: number, start = 0, end = Infinity): Generator<U
   }
 }
 
-/** Frees each full block at once, so that the next gets the same memory, which the processor has cached. */
+/** Frees each of zlib's buffers at once, so that the next gets the same memory. Small ones may be shared. */
 function* freeAfterUse(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const block of blocks) {
     yield block
-    if (block.byteLength >= blockSizeBytes) (block.buffer as ArrayBuffer).transfer(0)
+    if (block.buffer.byteLength >= blockSizeBytes) (block.buffer as ArrayBuffer).transfer(0)
   }
 }
 

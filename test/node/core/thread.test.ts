@@ -40,7 +40,8 @@ test('the process exits with its code while a thread is in native code', async (
   // The thread says that it has begun, and then blocks on the standard input, which stays open.
   const work = `import { spawnSync } from 'node:child_process'
     spawnSync('sh', ['-c', 'echo; read line'], { stdio: 'inherit' })`
-  const program = `import { Thread, exitProcess } from '${import.meta.resolve('../../../node/core/thread.ts')}'
+  const url = import.meta.resolve('../../../node/core/thread.ts')
+  const program = `import { Thread, exitProcess } from '${url}'
     process.on('SIGTERM', () => exitProcess(3))
     new Thread(new URL("data:text/javascript,${encodeURIComponent(work)}")).call(null)`
   const child = spawn(process.execPath, ['--eval', program])

@@ -10,7 +10,7 @@ import { blockSizeBytes, compressBlocks, decompressBlocks } from './format.ts'
 /** From this size on, a second thread saves more time than its start takes. */
 export const splitSizeBytesMin = 64 * 1024 * 1024
 
-/** The bytes of the file `from` that are appended to the file `to`. By default, all of them. */
+/** The bytes of the file `from` that go into the new file `to`. By default, all of them. */
 export type Part = {
   readonly from: string
   readonly to: string
@@ -39,19 +39,19 @@ export async function compressFile(from: string, to: string): Promise<void> {
   await Promise.allSettled(halves)
   await Promise.all(halves)
   await using file = await open(secondHalf, 'r')
-  await append(to, readBlocks(file.fd))
+  await writeAll(to, 'a', readBlocks(file.fd))
 }
 
 /** Compresses a part of a file. */
 export async function compressPart({ from, to, start, end }: Part): Promise<void> {
   await using file = await open(from, 'r')
   const position = { isFirst: start === undefined, isLast: end === undefined }
-  await append(to, freeAfterUse(compressBlocks(readBlocks(file.fd, start, end), position)))
+  await writeAll(to, 'ax', freeAfterUse(compressBlocks(readBlocks(file.fd, start, end), position)))
 }
 
 /** Decompresses a snapshot into a new file. Takes `read`, and throws, like `decompressBlocks`. */
 export async function decompressFile(read: (sizeBytes: number) => Uint8Array, to: string): Promise<void> {
-  await append(to, freeAfterUse(decompressBlocks(read)))
+  await writeAll(to, 'ax', freeAfterUse(decompressBlocks(read)))
 }
 
 /**
@@ -76,8 +76,8 @@ function* freeAfterUse(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
 }
 
 /** Appends to a file that only its owner can read. It flushes one step while it writes the next. */
-async function append(path: string, parts: Iterable<Uint8Array>): Promise<void> {
-  await using file = await open(path, 'a', ownerOnly)
+async function writeAll(path: string, flags: 'a' | 'ax', parts: Iterable<Uint8Array>): Promise<void> {
+  await using file = await open(path, flags, ownerOnly)
   const isFlushDue = createFlushCounter()
   let flushing = Promise.resolve()
   try {

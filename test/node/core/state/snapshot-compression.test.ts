@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import {
@@ -32,8 +32,8 @@ test('the halves that two threads compress make one snapshot', async () => {
 
 test('a failure of the second thread fails the snapshot', async () => {
   const { from, to } = prepare(splitSizeBytesMin)
-  mkdirSync(toSecondHalfPath(to))
-  await expect(compressFile(from, to)).rejects.toThrow("half: can't be used (EISDIR)")
+  writeFileSync(toSecondHalfPath(to), 'left over')
+  await expect(compressFile(from, to)).rejects.toThrow('EEXIST')
 })
 
 test('blocks of 1 MiB, which 1.0.0-rc.3 writes, are decompressed', async () => {

@@ -11,7 +11,10 @@ import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 
-/** One page is examined while the other waits for its fsync, however many members send. */
+/**
+ * One page is examined while the other waits for its fsync. The limit bounds a transaction, however many
+ * members send.
+ */
 const pagesAtOnceMax = 2
 /** How long the sender has to confirm that the other members have its rows too. Then this node sends them. */
 const confirmationWaitMs = 5_000
@@ -29,8 +32,6 @@ export class BulkReceiver {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   readonly #pages = new Semaphore(pagesAtOnceMax)
-  /** Keeps two pages out of one transaction, which can't yield to the event loop. */
-  readonly #inserts = new Semaphore(1)
   /**
    * Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is
    * not.
@@ -63,9 +64,7 @@ export class BulkReceiver {
       return some.map((copy, position) => this.#examine(copy, records[position] as UserRecord))
     })
     const rows = examined.filter((result) => typeof result !== 'string')
-    const sequences = await this.#inserts.run(() =>
-      this.#store.insert(rows, ({ copy }) => this.#writeMetadata(copy)),
-    )
+    const sequences = await this.#store.insert(rows, ({ copy }) => this.#writeMetadata(copy))
     const receipt = this.#deferToCursors(sequences, this.#cursors.placement === placement)
     for (const { user, isUnfinished, copy } of sequences.keys())
       this.inserted.emit(user, isUnfinished && copy.row?.isMerged !== true)

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '../../util/clock.ts'
+import { yieldToEventLoop } from '../../util/timing.ts'
 import type { StructureCache } from './cache/cache.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
@@ -15,7 +16,7 @@ const indexSlice = { stepsMax: 4, msMax: 8 }
 /** A step of the columns takes half of this, unless it waits for the disk. */
 const listsStepMsMax = 20
 
-/** Runs `step` once per event loop tick, until it returns false. */
+/** Runs `step` at most once per event loop tick, until it returns false. */
 class SteppedTask {
   readonly #clock: Clock
   readonly #step: () => boolean
@@ -30,15 +31,14 @@ class SteppedTask {
   /** Performs the first step at once, unless the task is running. Returns `running`. */
   start(): Promise<void> | null {
     if (this.running !== null || !this.#step()) return this.running
-    this.running = new Promise((resolve) => {
-      const next = (): void => {
-        if (this.#step()) return this.#clock.defer(next)
-        this.running = null
-        resolve()
-      }
-      this.#clock.defer(next)
-    })
+    this.running = this.#finish()
     return this.running
+  }
+
+  async #finish(): Promise<void> {
+    do await yieldToEventLoop(this.#clock)
+    while (this.#step())
+    this.running = null
   }
 }
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextTick } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Clock } from '../../../node/util/clock.ts'
@@ -24,25 +25,45 @@ test('intervals shorter than the grid are not aligned', () => {
   )
 })
 
+/** Runs a task for each name on the real event loop. Returns the names of the steps in each tick. */
+async function runTasks(names: string, steps: number, stepMs: number): Promise<string[]> {
+  let nowMs = 0
+  const clock: Clock = { ...clockAt(0), monotonicMs: () => nowMs, defer: setImmediate }
+  const ticks = ['']
+  const countTicks = async (): Promise<void> => {
+    while (ticks.join('').length < names.length * steps) {
+      await nextTick()
+      ticks.push('')
+      // The time that other work takes in between does not count.
+      nowMs += 50
+    }
+  }
+  const run = async (name: string): Promise<void> => {
+    await nextTick()
+    const slice = new TimeSlice(clock)
+    for (let step = 0; step < steps; step += 1) {
+      await slice.step()
+      nowMs += stepMs
+      ticks.push(`${ticks.pop()}${name}`)
+    }
+  }
+  await Promise.all([countTicks(), ...Array.from(names, run)])
+  return ticks.slice(1, -1)
+}
+
 test.for([
   ['its steps', 0, [100, 100, 50]],
   ['its time', 0.125, [80, 80, 80, 10]],
 ] as const)('a time slice ends when it has used up %s', async ([, stepMs, expected]) => {
-  let nowMs = 0
-  const stepsByTick = [0]
-  const defer = (callback: () => void): void => {
-    stepsByTick.push(0)
-    // The time that other work takes in between does not count.
-    nowMs += 50
-    callback()
-  }
-  const slice = new TimeSlice({ monotonicMs: () => nowMs, defer } as Clock)
-  for (let step = 0; step < 250; step += 1) {
-    await slice.step()
-    nowMs += stepMs
-    stepsByTick.push((stepsByTick.pop() ?? 0) + 1)
-  }
-  expect(stepsByTick).toEqual(expected)
+  expect((await runTasks('a', 250, stepMs)).map(({ length }) => length)).toEqual(expected)
+})
+
+test('long tasks take turns, so that their slices do not add up in a tick', async () => {
+  expect((await runTasks('abc', 6, 5)).join(' ')).toBe('aa aa bb cc aa bb cc bb cc')
+})
+
+test('short slices share a tick', async () => {
+  expect((await runTasks('abc', 200, 0)).map(({ length }) => length)).toEqual([100, 300, 200])
 })
 
 test('a watermark wait ends when the target is reached or on timeout, and leaks no waiter', async () => {

@@ -69,6 +69,7 @@ export class RowRanges {
   async prefetch(clock: Clock, name: string, after: RowKey | null): Promise<void> {
     const slice = new TimeSlice(clock)
     for (let start = after, count = 0, sizeBytes = 0; count < rowsMax && sizeBytes < sizeBytesMax;) {
+      await slice.step()
       const { table, size, keys, from } = this.#buildQuery(name, start)
       const sql = `SELECT ${size} AS "size of row", ${keys} ${from}`
       const rows = this.#connection.all<Row>(sql, ...(start ?? []), prefetchRowsMax)
@@ -76,7 +77,6 @@ export class RowRanges {
       if (start === null) return
       count += rows.length
       for (const row of rows) sizeBytes += Number(row['size of row'])
-      await slice.step()
     }
   }
 

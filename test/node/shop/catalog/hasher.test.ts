@@ -28,10 +28,11 @@ test('hashes a bounded number of products per turn, although every turn changes 
     expect(() => shop.transaction(rollBack)).toThrow('rolled back')
   }
   const defer: Clock['defer'] = (callback) => {
-    hashed.push(add.mock.calls.length)
-    add.mockClear()
-    write(hashed.length)
     setImmediate(callback)
+    if (add.mock.calls.length === 0) return
+    hashed.push(add.mock.calls.length)
+    write(hashed.length)
+    add.mockClear()
   }
   const digest = await new CatalogHasher({ ...systemClock(), monotonicMs: () => 0, defer }, shop).compute()
   add.mockRestore()

@@ -78,7 +78,7 @@ export class VersionTable {
       const sql = 'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1'
       const oldest = this.#connection.one<Row>(sql)
       if (oldest === undefined || oldest.version >= newest) return
-      const sizeBytes = this.#size()
+      const sizeBytes = this.sizeBytes()
       const isTooMuch = oldest.version <= newest - versionsMax || sizeBytes > versionsSizeBytesMax
       const isHeld = oldest.version > needed && sizeBytes <= versionsHeldSizeBytesMax
       if (!isTooMuch || isHeld) return
@@ -113,7 +113,8 @@ export class VersionTable {
     return this.#connection.one<{ json: string }>(sql, version)?.json ?? null
   }
 
-  #size(): number {
+  /** Returns the total size of the retained versions. */
+  sizeBytes(): number {
     const sql = 'SELECT sum(size_bytes) AS size FROM catalog_versions'
     this.#sizeBytes ??= this.#connection.one<{ size: number | null }>(sql)?.size ?? 0
     return this.#sizeBytes

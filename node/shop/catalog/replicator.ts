@@ -9,7 +9,7 @@ import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import { LagTracker } from '../../util/lag.ts'
 import { LruMap } from '../../util/lru.ts'
 import { RecentMax } from '../../util/recent-max.ts'
-import { Watermark } from '../../util/timing.ts'
+import { Watermark, yieldToEventLoop } from '../../util/timing.ts'
 import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
 import { versionCreated } from './apply.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
@@ -22,6 +22,11 @@ import { CatalogScrubber } from './scrubber.ts'
  * about 200 products.
  */
 const pullSizeBytesMax = 128 * 1024
+/**
+ * A node without a catalog gets a snapshot instead of more versions than this. Threads install a snapshot,
+ * whereas the versions of 100,000 products occupy the event loop for half a minute.
+ */
+export const replayedSizeBytesMax = 4 * 1024 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
 /**
@@ -98,7 +103,9 @@ export class CatalogReplicator {
     })
     options.rpc.subscribe(catalogTopic, (record, from) => this.#onBroadcast(record, from))
     options.rpc.handle(catalogPullRpc, async (_from, { afterVersion, sizeBytesMax }) => {
-      const versions = options.shop.versions.after<CatalogVersionRecord>(afterVersion, sizeBytesMax)
+      const table = options.shop.versions
+      const needsSnapshot = afterVersion === 0 && table.sizeBytes() > replayedSizeBytesMax
+      const versions = needsSnapshot ? null : table.after<CatalogVersionRecord>(afterVersion, sizeBytesMax)
       const page = (versions ?? []).slice(0, versionsPerPullMax)
       return { versions: page, ...this.#state, tooOld: versions === null }
     })
@@ -284,6 +291,7 @@ export class CatalogReplicator {
       const afterVersion = this.#state.version
       const request = { afterVersion, sizeBytesMax: pullSizeBytesMax }
       const response = await rpc.request(source, catalogPullRpc, request, pullOptions)
+      await yieldToEventLoop(clock)
       if (clock.isStopped || primaryTracker.followsLog() || snapshots.holdsCatalog()) return
       if (response.tooOld) {
         await snapshots.pullCatalog(source)

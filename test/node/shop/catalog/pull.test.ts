@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
-import { fullSnapshotWaitMsMax } from '../../../../node/shop/catalog/replicator.ts'
+import { fullSnapshotWaitMsMax, replayedSizeBytesMax } from '../../../../node/shop/catalog/replicator.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -23,6 +23,21 @@ test('a new member whose snapshot never comes pulls more versions than fit in a 
   expect(metrics.value('catalog_pulls_total')).toBe(0)
   const has = (): boolean => newcomer.incarnation?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)
+})
+
+test.for([
+  ['replays a short history', replayedSizeBytesMax, 0],
+  ['gets a snapshot instead of a long history', replayedSizeBytesMax + 1, 1],
+] as const)('a new non-voter %s', async ([, sizeBytes, snapshots]) => {
+  const cluster = await startCluster({ nodes: 3 })
+  await cluster.waitForVoters()
+  await cluster.changeCatalog(replace('thing'))
+  for (const name of ['n1', 'n2', 'n3'])
+    vi.spyOn(cluster.host(name).parts.shop.versions, 'sizeBytes').mockReturnValue(sizeBytes)
+  const { digest } = (cluster.primary as Host).parts.catalogReplicator.state()
+  const { catalogReplicator, metrics } = cluster.addHost().start().replica.parts
+  await cluster.waitFor('the newcomer has the catalog', () => catalogReplicator.state().digest === digest)
+  expect(metrics.value('snapshots_installed_total')).toBe(snapshots)
 })
 
 test('a member that missed a broadcast pulls the version as soon as it is announced', async () => {

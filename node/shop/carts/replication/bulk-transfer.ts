@@ -188,12 +188,15 @@ export class BulkTransfer {
     const { from, pass } = first
     const members = cursors.map(([member]) => member)
     const slice = new TimeSlice(clock)
-    const listed = stores.local.carts.users(first.after, usersPerPageMax)
     const users = new Map<UserId, ServerSets>()
     let { after, left } = first
-    for (const [position, user] of listed.entries()) {
-      if (users.size === cartsPerCopyMax) break
-      if (position % usersPerStep === 0) await slice.step()
+    let examined = 0
+    let isLast = true
+    for (const user of stores.local.carts.scan(after, 'all')) {
+      isLast = users.size < cartsPerCopyMax && examined < usersPerPageMax
+      if (!isLast) break
+      if (examined % usersPerStep === 0) await slice.step()
+      examined += 1
       after = user
       const set = this.#cursors.getSets(user)
       if (this.#cursors.getPass(set, from) !== pass) continue
@@ -202,7 +205,6 @@ export class BulkTransfer {
         members.includes(member) && !this.#cursors.hasStayed(member, set, from)
       if (set().some(isNew) || !set().includes(selfId)) users.set(user, set)
     }
-    const isLast = listed.length < usersPerPageMax && after === (listed.at(-1) ?? after)
     const advance = (): void => {
       for (const [, cursor] of cursors) {
         if (isLast) cursor.handOff = pass === 1 ? { ...first, pass: 2, after: null, left } : null

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
@@ -54,24 +55,36 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   }
 }
 
+type Serialize<Item> = (event: ShopEvent) => Item
+
+/** An event with an order and its invoice takes up to a millisecond. */
+const eventsPerTurn = 20
+
+async function serializePage<Item>({ events }: FeedPage, serialize: Serialize<Item>): Promise<Item[]> {
+  const items: Item[] = []
+  for (const event of events) {
+    if (items.length % eventsPerTurn === 0) await setImmediate()
+    items.push(serialize(event))
+  }
+  return items
+}
+
 /**
  * Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop
  * function.
  */
-function streamFeed(
+function streamFeed<Item extends { id: string; type: string }>(
   shop: AppContext,
   stream: EventStream,
   query: Omit<FeedQuery, 'after'>,
-  first: FeedPage,
-  serialize: (event: ShopEvent) => { id: string; type: string },
+  first: FeedPage & { readonly items: readonly Item[] },
+  serialize: Serialize<Item>,
 ): () => void {
   let cursor = first.next
   let isSending = false
   let hasMore = false
-  const send = ({ events }: FeedPage): void =>
-    stream.sendAll(
-      events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
-    )
+  const send = (items: readonly Item[]): void =>
+    stream.sendAll(items.map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })))
   // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another
   // read.
   const poll = async (): Promise<void> => {
@@ -86,7 +99,7 @@ function streamFeed(
         const page = await shop.node.feed.read({ ...query, after: cursor, isLinearizable: false })
         if (!page.isEnd) hasMore = true
         cursor = page.next
-        send(page)
+        send(await serializePage(page, serialize))
       }
     } catch (error) {
       // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the
@@ -97,7 +110,7 @@ function streamFeed(
       isSending = false
     }
   }
-  send(first)
+  send(first.items)
   const stop = shop.node.feed.follow(() => void poll())
   if (!first.isEnd) void poll()
   return stop
@@ -131,10 +144,11 @@ export const feedRoutes = [
       const page = await read(shop, { ...wanted, after })
       const serialize = (event: ShopEvent) =>
         shop.events.serialize(event, shop.node.catalog.currency(), links, isReadOnly(staff, 'customers:read'))
-      if (!isStream) return { items: page.events.map(serialize), next: String(page.next), more: !page.isEnd }
+      const items = await serializePage(page, serialize)
+      if (!isStream) return { items, next: String(page.next), more: !page.isEnd }
       const client = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
       return openStream(shop, context, client, [], (stream) =>
-        streamFeed(shop, stream, wanted, page, serialize),
+        streamFeed(shop, stream, wanted, { ...page, items }, serialize),
       )
     },
   }),

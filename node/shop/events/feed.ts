@@ -5,6 +5,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
+import { TimeSlice } from '../../util/timing.ts'
 import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type FeedQuery } from './event.ts'
 import type { EventRow, FeedRows } from './events-table.ts'
 import { findFork } from './timeline.ts'
@@ -113,12 +114,12 @@ export class EventFeed {
     for (const listener of this.#listeners) listener()
   }
 
-  #readLocal({
+  async #readLocal({
     after,
     types,
     limit,
     isLinearizable,
-  }: z.infer<typeof requestSchema>): FeedPage | z.infer<typeof problemSchema> {
+  }: z.infer<typeof requestSchema>): Promise<FeedPage | z.infer<typeof problemSchema>> {
     const { events: table, timelines } = this.#context.stores.shop
     const newest = table.newest()
     if (newest === 0) return { problem: 'empty', newest }
@@ -131,10 +132,12 @@ export class EventFeed {
     const events: FeedEvent[] = []
     let next = cursor
     let sizeBytes = 0
+    const slice = new TimeSlice(this.#context.clock)
     for (const row of table.after(cursor, rowsMax)) {
       if (events.length >= limit || sizeBytes >= pageSizeBytesMax) break
       next = row.number
       if (!matchesTypeFilter(types, row.type)) continue
+      await slice.step()
       const event = this.toEvent(row)
       sizeBytes += Buffer.byteLength(JSON.stringify(event))
       events.push(event)

@@ -11,4 +11,5 @@ export const runtimeFlags = [
   '--heap-growing-percent=50',
   '--no-parallel-scavenge',
   '--preserve-symlinks',
+  '--v8-pool-size=0',
 ] as const

@@ -9,8 +9,11 @@ import { z } from 'zod'
 import { ownerOnly } from '../../core/sqlite/open.ts'
 import type { Clock } from '../../util/clock.ts'
 
-/** The least delay before the first check, so that it does not compete with startup traffic. */
-const firstDelayMs = 5_000
+/**
+ * The least delay before the first check, by the size of the databases. The check saturates the disk, from
+ * which a node that has just started reads its catalog on the event loop.
+ */
+const firstDelaysMs = { small: 5_000, large: 120_000 }
 /** The pause between checks is at least this, and at least `pauseFactor` times the last check's duration. */
 const intervalMs = 60_000
 const pauseFactor = 50
@@ -41,9 +44,10 @@ export class CheckSchedule {
 
   /**
    * Returns the pause after a start: what remains of the previous run's, unless its record is unreadable or
-   * from the future.
+   * from the future. `sizeBytes` is that of all databases.
    */
-  async readFirstPauseMs(): Promise<number> {
+  async readFirstPauseMs(sizeBytes: number): Promise<number> {
+    const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']
     try {
       const { endedAtMs, pauseMs } = recordSchema.parse(JSON.parse(await readFile(this.#path, 'utf8')))
       const elapsedMs = this.#clock.wallMs() - endedAtMs

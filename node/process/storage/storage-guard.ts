@@ -63,8 +63,10 @@ export type GuardedNode = {
 }
 type WatchedNode = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
 
-function readSizeBytes(file: string): number {
-  return statSync(file, { throwIfNoEntry: false })?.size ?? 0
+function readSizeBytes({ connections }: OpenedStores): number {
+  return storeNames
+    .map((name) => statSync(connections[name].file, { throwIfNoEntry: false })?.size ?? 0)
+    .reduce((sum, sizeBytes) => sum + sizeBytes)
 }
 
 /** Watches the files of a running node, and responds to their failure. */
@@ -160,14 +162,14 @@ export class StorageGuard {
   async #runIntegrityChecks(node: GuardedNode): Promise<void> {
     const { connections, shop } = node.stores
     const schedule = new CheckSchedule(this.#clock, dirname(connections.shop.file))
-    for (let pauseMs = await schedule.readFirstPauseMs(); ;) {
+    for (let pauseMs = await schedule.readFirstPauseMs(readSizeBytes(node.stores)); ;) {
       await pause(this.#clock, pauseMs)
       // Check first that the database files are still in place, because the integrity check opens them by
       // path.
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
-      const sizeBytes = storeNames.reduce((sum, name) => sum + readSizeBytes(connections[name].file), 0)
+      const sizeBytes = readSizeBytes(node.stores)
       const jobs = storeNames.map((name) => ({
         file: connections[name].file,
         runningDigests: name === 'shop' && node.scrubber.lacksWitnesses() ? shop.layout.runningDigests : {},

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
 import type { Core } from '../../core/wiring.ts'
+import type { Clock } from '../../util/clock.ts'
 import { trackReads } from '../../util/read-set.ts'
-import { every } from '../../util/timing.ts'
+import { every, yieldToEventLoop } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import { StructureCache } from './cache/cache.ts'
@@ -37,6 +38,7 @@ function hashTexts(...texts: readonly string[]): string {
 /** Lists and searches the products of the local replica. */
 export class SearchService {
   readonly #rows: StockRows & SearchRows
+  readonly #clock: Clock
   readonly #loader: ProductLoader
   #fullLoads = 0
   /** The results of an overdue index change with every step of its loading. */
@@ -79,6 +81,7 @@ export class SearchService {
   constructor(core: Core<StockRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
     const { shop, clock, logger, diskSpace } = core
     this.#rows = shop
+    this.#clock = clock
     const context = {
       clock,
       logger,
@@ -113,7 +116,27 @@ export class SearchService {
     const loading = this.#loader.loadingLists()
     if (loading === null) return
     this.#fullLoads += 1
-    void loading.finally(() => (this.#fullLoads -= 1))
+    void loading.then(() => this.#warmUp()).finally(() => (this.#fullLoads -= 1))
+  }
+
+  /**
+   * Runs the queries of a list page, each in a tick of its own. Until V8 has optimized their loops, they take
+   * 200 ms together for 100,000 products.
+   */
+  async #warmUp(): Promise<void> {
+    const { facets, lists } = this.#rows
+    const query = { status: 'active', sort: 'title', limit: 1 } as const
+    const steps = [
+      () => lists.handles(0, 1),
+      () => facets.categories(),
+      () => facets.compute(query),
+      () => facets.computeForVariants(query),
+    ]
+    for (const step of steps) {
+      await yieldToEventLoop(this.#clock)
+      // A query would load the products that have changed meanwhile all at once.
+      if (this.#loader.startLists() === null) step()
+    }
   }
 
   /**

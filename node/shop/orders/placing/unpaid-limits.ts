@@ -38,7 +38,7 @@ export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): Unpaid
   const wanted = sum(listUnpaidItems(tables, intent).map(({ count }) => count))
   if (wanted === 0) return null
   const { unpaidUnitsMax: max } = tables.pricing.settings().value
-  const taken = sum([...tables.unpaid.getTotals(client, 'variant').values()])
+  const taken = tables.unpaid.countUnits(client)
   return taken + wanted > max ? { limit: 'units', max } : null
 }
 
@@ -55,22 +55,18 @@ export function checkUnpaidShares(
   const { unpaidScarceVariantsMax, unpaidCodeUsesMax } = tables.pricing.settings().value
   const items = listUnpaidItems(tables, intent, discount)
   const code = items.find(({ kind }) => kind === 'discount')
-  if (
-    code !== undefined &&
-    (tables.unpaid.getTotals(client, 'discount').get(code.item) ?? 0) >= unpaidCodeUsesMax
-  )
+  if (code !== undefined && tables.unpaid.getTotal(client, 'discount', code.item) >= unpaidCodeUsesMax)
     return { limit: 'code-uses', max: unpaidCodeUsesMax }
   const wanted = new Map(items.filter((one) => one !== code).map(({ item, count }) => [item, count]))
-  if (wanted.size === 0) return null
-  const taken = tables.unpaid.getTotals(client, 'variant')
   // A variant is scarce if the client would have more of it than is left for everybody else.
   const isScarce = (variant: string): boolean =>
     !canSell(
       tables.stock.get(variant as VariantId),
-      (taken.get(variant) ?? 0) + 2 * (wanted.get(variant) ?? 0),
+      tables.unpaid.getTotal(client, 'variant', variant) + 2 * (wanted.get(variant) ?? 0),
     )
   // The purchases of others can make more variants scarce, which must not stop an order for plentiful ones.
   if (![...wanted.keys()].some(isScarce)) return null
+  const taken = tables.unpaid.getTotals(client, 'variant')
   const scarce = [...new Set([...taken.keys(), ...wanted.keys()])].filter(isScarce)
   return scarce.length > unpaidScarceVariantsMax
     ? { limit: 'scarce-variants', max: unpaidScarceVariantsMax }

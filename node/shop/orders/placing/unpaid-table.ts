@@ -28,6 +28,18 @@ export class UnpaidTable {
     )
   }
 
+  /** Returns one entry of `getTotals`, or 0. A marketplace or a proxy can have thousands. */
+  getTotal(client: string, kind: UnpaidItem['kind'], item: string): number {
+    const sql = 'SELECT count FROM unpaid_totals WHERE client = ? AND kind = ? AND item = ?'
+    return this.#connection.numbers(sql, client, kind, item)[0] ?? 0
+  }
+
+  /** Returns the units of all variants in a client's unpaid orders. */
+  countUnits(client: string): number {
+    const sql = `SELECT sum(count) FROM unpaid_totals WHERE client = ? AND kind = 'variant'`
+    return this.#connection.numbers(sql, client)[0] ?? 0
+  }
+
   /** Returns the client of an order, or null once it is paid, shipped or canceled. */
   getClient(order: OrderId): string | null {
     const sql = 'SELECT client FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?'

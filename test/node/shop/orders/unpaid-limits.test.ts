@@ -2,7 +2,7 @@
 
 /** What the state machine lets one client reserve without paying (P23). */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
@@ -64,6 +64,13 @@ test('a client gets 300 tracked units in all, whatever the guest and the payment
   voter.run({ kind: 'checkout.configure', settings: { ...initialCheckoutSettings, unpaidUnitsMax: 301 } })
   expect(outcome({ v2: 1 })).toBe('placed')
   expect(outcome({ v2: 1 })).toBe('units')
+})
+
+test('an order of plentiful goods does not load the other unpaid items of its client', () => {
+  const { voter, outcome } = openShop(1_000)
+  const getTotals = vi.spyOn(voter.shop.unpaid, 'getTotals')
+  expect(names.map((name) => outcome({ [name]: 1 }))).toEqual(names.map(() => 'placed'))
+  expect(getTotals).not.toHaveBeenCalled()
 })
 
 test('a client can sell out five variants of a small shop, and take half of the others', () => {

@@ -2,23 +2,22 @@
 
 import { expect, test } from 'vitest'
 import { ChangePuller } from '../../../../node/core/log/change-puller.ts'
+import { systemClock } from '../../../../node/process/runtime/system.ts'
 
 type Context = ConstructorParameters<typeof ChangePuller>[0]
 
 test('yields to the event loop between local pages', async () => {
   let turn = 0
-  const defer = (callback: () => void): void =>
-    void setImmediate(() => {
-      turn += 1
-      callback()
-    })
   const turns: number[] = []
-  const feed = new ChangePuller({ clock: { defer, isStopped: false } } as Context, {
+  const feed = new ChangePuller({ clock: systemClock() } as Context, {
     kind: 'notices',
     watermark: () => turns.length,
     localPage: (afterIndex) => ({ throughIndex: afterIndex + 1 }),
     fetchPage: () => Promise.reject(new Error('no peer is needed')),
-    storePage: async () => void turns.push(turn),
+    storePage: async () => {
+      turns.push(turn)
+      setImmediate(() => (turn += 1))
+    },
   })
   feed.pullThrough(3)
   await expect.poll(() => turns).toEqual([0, 1, 2])

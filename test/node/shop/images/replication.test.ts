@@ -196,7 +196,8 @@ test('the check for deleted files yields to the event loop', async () => {
     lostByTurn.unshift(0)
     work()
   }
-  const context = { imageStorage, clock: { defer }, logger: { warn: () => undefined } }
+  const clock = { defer, monotonicMs: () => 0 }
+  const context = { imageStorage, clock, logger: { warn: () => undefined } }
   const inventory = new ImageInventory(context as unknown as ImageContext)
   inventory.lost.on(() => (lostByTurn[0] = (lostByTurn[0] ?? 0) + 1))
   await inventory.load()

@@ -2,6 +2,7 @@ import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { collectEffects } from '../../core/module.ts'
 import type { GossipVerdict } from '../../core/network/messages.ts'
+import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
@@ -9,7 +10,7 @@ import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import { LagTracker } from '../../util/lag.ts'
 import { LruMap } from '../../util/lru.ts'
 import { RecentMax } from '../../util/recent-max.ts'
-import { Watermark, yieldToEventLoop } from '../../util/timing.ts'
+import { Watermark, pause, yieldToEventLoop } from '../../util/timing.ts'
 import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
 import { versionCreated } from './apply.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
@@ -29,6 +30,8 @@ const pullSizeBytesMax = 128 * 1024
 export const replayedSizeBytesMax = 4 * 1024 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
+/** Each attempt at a snapshot fills the disk again for a moment. */
+const fullDiskRetryDelayMs = 5_000
 /**
  * How long to wait before pulling a catalog version that a peer says it has. Its broadcast may still be in
  * flight, which makes the pull unnecessary.
@@ -69,6 +72,8 @@ export class CatalogReplicator {
   #lag: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
   /** True while a pull is scheduled or running. */
   #isPulling = false
+  /** Once a snapshot has failed for lack of space, the primary is a source like any other. */
+  #hasMetFullDisk = false
   #waitingSinceMs: number | null = null
 
   constructor(options: Core<CatalogRows>) {
@@ -254,16 +259,20 @@ export class CatalogReplicator {
   }
 
   #pull(): void {
-    const { primaryTracker, snapshots, logger, random } = this.#options
+    const { clock, primaryTracker, snapshots, logger, random } = this.#options
     if (primaryTracker.followsLog() || this.highestKnownVersion() <= this.#state.version) return
     const isWaiting = snapshots.holdsCatalog() || this.#expectsFullSnapshot()
     const source = isWaiting ? null : this.#pickSource(this.#state.version + 1)
     if (source === null) return this.#schedulePull(pullRetryDelayMs)
     this.#isPulling = true
     this.#pullFrom(source)
-      .catch((error: unknown) =>
-        logger.debug({ source, reason: String(error) }, 'failed to pull catalog versions; retrying'),
-      )
+      .catch(async (error: unknown) => {
+        const details = { source, reason: String(error) }
+        if (!isDiskFull(error)) return logger.debug(details, 'failed to pull catalog versions; retrying')
+        logger.warn(details, 'no disk space for a snapshot of the catalog; retrying')
+        this.#hasMetFullDisk = true
+        await pause(clock, fullDiskRetryDelayMs)
+      })
       .finally(() => {
         this.#isPulling = false
         if (this.highestKnownVersion() > this.#state.version)
@@ -322,7 +331,7 @@ export class CatalogReplicator {
       .livePeers()
       .filter((id) => id === primary || (failureDetector.get(id)?.catalogVersion ?? 0) >= least)
     const others = ahead.filter((id) => id !== primary)
-    const candidates = others.length > 0 ? others : ahead
+    const candidates = others.length > 0 && !this.#hasMetFullDisk ? others : ahead
     return candidates[Math.floor(random.next() * candidates.length)] ?? null
   }
 }

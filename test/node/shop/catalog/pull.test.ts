@@ -3,6 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
 import { fullSnapshotWaitMsMax, replayedSizeBytesMax } from '../../../../node/shop/catalog/replicator.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -26,14 +27,18 @@ test('a new member whose snapshot never comes pulls more versions than fit in a 
 })
 
 test.for([
-  ['replays a short history', replayedSizeBytesMax, 0],
-  ['gets a snapshot instead of a long history', replayedSizeBytesMax + 1, 1],
-] as const)('a new non-voter %s', async ([, sizeBytes, snapshots]) => {
+  ['replays a short history', replayedSizeBytesMax, 0, false],
+  ['gets a snapshot instead of a long history', replayedSizeBytesMax + 1, 1, false],
+  ['turns to the primary if no other disk has space for a snapshot', replayedSizeBytesMax + 1, 1, true],
+] as const)('a new non-voter %s', async ([, sizeBytes, snapshots, areDisksFull]) => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitForVoters()
   await cluster.changeCatalog(replace('thing'))
-  for (const name of ['n1', 'n2', 'n3'])
-    vi.spyOn(cluster.host(name).parts.shop.versions, 'sizeBytes').mockReturnValue(sizeBytes)
+  for (const host of cluster.hosts) {
+    vi.spyOn(host.parts.shop.versions, 'sizeBytes').mockReturnValue(sizeBytes)
+    if (areDisksFull && host !== cluster.primary)
+      vi.spyOn(host.parts.shop, 'snapshot').mockRejectedValue(new SoukError('disk-full', 'no space'))
+  }
   const { digest } = (cluster.primary as Host).parts.catalogReplicator.state()
   const { catalogReplicator, metrics } = cluster.addHost().start().replica.parts
   await cluster.waitFor('the newcomer has the catalog', () => catalogReplicator.state().digest === digest)

@@ -3,55 +3,7 @@
  * listens.
  */
 
-import { createWriteStream, openSync, readSync } from 'node:fs'
-import { join } from 'node:path'
-import { startProfiler } from './profiler.ts'
-import { turnMsMax, type ProbeSample } from './samples.ts'
-
-/** A turn is the time between two ticks, so it includes up to this much of shorter turns. */
-const tickMs = 10
-const sampleMs = 200
-
-const node = process.argv[process.argv.indexOf('--name') + 1] ?? ''
-const directory = process.env['BENCH_PROBES'] ?? '.'
-const schedstat = openSync('/proc/thread-self/schedstat', 'r')
-const buffer = Buffer.alloc(100)
-
-function toMs({ user, system }: NodeJS.CpuUsage): number {
-  return (user + system) / 1_000
-}
-
-/** Reads the monotonic time, and how long the main thread has run and has waited for a core. */
-function readClocks() {
-  const text = buffer.toString('latin1', 0, readSync(schedstat, buffer, 0, buffer.length, 0))
-  const atMs = Number(process.hrtime.bigint()) / 1e6
-  return { atMs, cpuMs: toMs(process.threadCpuUsage()), queuedMs: Number(text.split(' ')[1]) / 1e6 }
-}
+import { startProbe } from './probe.ts'
 
 await import('../../cli/main.ts')
-
-const explain = process.env['BENCH_PROFILE'] === 'true' ? startProfiler(node, directory) : null
-const output = createWriteStream(join(directory, `${node}.jsonl`), { flags: 'a' })
-let last = readClocks()
-let longest = { sinceMs: last.atMs, wallMs: 0, turnMs: 0, turnCpuMs: 0 }
-setInterval(() => {
-  const now = readClocks()
-  const wallMs = now.atMs - last.atMs
-  const turnMs = wallMs - (now.queuedMs - last.queuedMs)
-  const cpuMs = now.cpuMs - last.cpuMs
-  if (turnMs > turnMsMax / 2)
-    explain?.({ fromMs: last.atMs, toMs: now.atMs, turnMs, cpuMs, endedAtMs: Date.now() })
-  longest.wallMs = Math.max(longest.wallMs, wallMs)
-  longest.turnMs = Math.max(longest.turnMs, turnMs)
-  longest.turnCpuMs = Math.max(longest.turnCpuMs, cpuMs)
-  last = now
-  if (now.atMs - longest.sinceMs < sampleMs) return
-  const usage = {
-    mainCpuMs: now.cpuMs,
-    cpuMs: toMs(process.cpuUsage()),
-    memoryMib: process.memoryUsage.rss() / 2 ** 20,
-  }
-  const sample: ProbeSample = { node, atMs: Date.now(), ...longest, ...usage }
-  output.write(`${JSON.stringify(sample)}\n`)
-  longest = { sinceMs: now.atMs, wallMs: 0, turnMs: 0, turnCpuMs: 0 }
-}, tickMs).unref()
+startProbe(process.argv[process.argv.indexOf('--name') + 1] ?? '')

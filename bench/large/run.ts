@@ -1,5 +1,6 @@
 /** `npm run bench -- large`: uses everything on a shop with a million orders. See bench/README.md. */
 
+import { spawn } from 'node:child_process'
 import { copyFileSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,7 +11,7 @@ import { Elections } from './elections.ts'
 import { installShop, isSettled } from './install.ts'
 import { phases, type Phase, type Run } from './phases.ts'
 import { toSize } from './rows.ts'
-import { readLines, type Cause, type ProbeSample } from './samples.ts'
+import { controlName, readLines, type Cause, type ProbeSample } from './samples.ts'
 import { Shoppers } from './shoppers.ts'
 import { Staff } from './staff.ts'
 import { renderProgress, renderTables, type PhaseResult } from './table.ts'
@@ -36,6 +37,14 @@ async function startCluster(cluster: Cluster, built: BuiltShop): Promise<void> {
   // A graceful stop would hand over the primary role, and leave the nodes in different terms.
   await Promise.all(nodes.map((node) => cluster.launcher.crash(node)))
   installShop(built, directories)
+}
+
+function startControl(built: BuiltShop, probes: string): Disposable {
+  const args = [join(import.meta.dirname, 'control.ts'), join(built.directory, 'local.db')]
+  return spawn(process.execPath, args, {
+    env: { BENCH_PROBES: probes },
+    stdio: ['pipe', 'ignore', 'inherit'],
+  })
 }
 
 /**
@@ -69,12 +78,14 @@ async function measure(run: Run, watchers: Watchers, name: string, phase: Phase)
   const requests = run.staff.failures.splice(0)
   for (const lines of [visits, requests])
     for (const line of lines.slice(0, printedLinesMax)) console.error(line)
+  const samples = readLines<ProbeSample>(run.probes, '*.jsonl').filter(({ atMs }) => atMs >= fromMs)
   const result = {
     name,
     fromMs,
     toMs,
     outcome,
-    samples: readLines<ProbeSample>(run.probes, '*.jsonl').filter(({ atMs }) => atMs >= fromMs),
+    samples: samples.filter(({ node }) => node !== controlName),
+    controlSamples: samples.filter(({ node }) => node === controlName),
     unaskedElections: Math.max(0, (await watchers.elections.take()) - (phase.askedElections ?? 0)),
     failedVisits: visits.length,
     failedStaffRequests: requests.length,
@@ -152,6 +163,7 @@ export async function runLarge(
   }
   await using cluster = await Cluster.prepare(root, { nodes: nodes.length, disablesBudgets: true, env })
   await startCluster(cluster, built).finally(() => keepLogs(cluster, probes))
+  using _control = startControl(built, probes)
   using shoppers = new Shoppers(cluster, built.size)
   const { limitMs } = options
   const run = { cluster, built, shoppers, staff: new Staff(cluster), probes, limitMs, figures: {} }

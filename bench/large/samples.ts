@@ -5,6 +5,8 @@ import { join } from 'node:path'
 
 /** The aim for the longest turn of an event loop. */
 export const turnMsMax = 100
+/** The `node` in the samples of `control.ts`. */
+export const controlName = 'control'
 
 /** A fifth of a second of one node, until the wall-clock time `atMs`. */
 export type ProbeSample = {

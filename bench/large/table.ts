@@ -17,11 +17,13 @@ export type PhaseResult = {
   readonly failedVisits: number
   readonly failedStaffRequests: number
   readonly samples: readonly ProbeSample[]
+  readonly controlSamples: readonly ProbeSample[]
 }
 
 const figures = {
   unfinished: { name: 'phases that failed, were interrupted or did not run', unit: '', value: { max: 0 } },
   turnMs: { name: 'longest turn', unit: 'ms', value: { max: turnMsMax } },
+  longTurnPercent: { name: 'samples of 200 ms that have a turn above the aim', unit: '%' },
   memoryMib: { name: 'peak memory of a node', unit: 'MiB', value: { max: 500 } },
   unaskedElections: { name: 'unasked elections', unit: '', value: { max: 0 } },
   failedVisits: { name: 'failed requests of shoppers', unit: '', value: { max: 0 } },
@@ -52,6 +54,7 @@ function renderPhase(result: PhaseResult): string {
     `${formatValue(turnMs, 'ms')} (${samples.find((sample) => sample.turnMs === turnMs)?.node ?? 'no node'})`,
     formatValue(findMax(samples, 'turnCpuMs'), 'ms'),
     formatValue(findMax(samples, 'wallMs'), 'ms'),
+    formatValue(findMax(result.controlSamples, 'turnMs'), 'ms'),
     formatValue(findMax(samples, 'memoryMib'), 'MiB'),
     result.unaskedElections,
     result.failedVisits + result.failedStaffRequests,
@@ -80,10 +83,12 @@ export function renderTables(
   const broken = results.filter(({ outcome }) => outcome === 'failed' || outcome === 'interrupted')
   const unfinished = [...broken.map(({ name }) => name), ...skipped]
   const samples = results.flatMap((result) => result.samples)
+  const longTurns = samples.filter(({ turnMs }) => turnMs > turnMsMax)
   const values: { readonly [key: string]: number | undefined } = {
     ...measured,
     unfinished: unfinished.length,
     turnMs: findMax(samples, 'turnMs'),
+    longTurnPercent: (100 * longTurns.length) / Math.max(1, samples.length),
     memoryMib: findMax(samples, 'memoryMib'),
     unaskedElections: sum(results.map((result) => result.unaskedElections)),
     failedVisits: sum(results.map((result) => result.failedVisits)),
@@ -99,11 +104,11 @@ export function renderTables(
     return [`| ${[name, formatValue(value, unit), ...verdict].join(' | ')} |`]
   })
   const lines = [
-    '| phase | duration | longest turn | in CPU time | with waits for a core | ' +
+    '| phase | duration | longest turn | in CPU time | with waits for a core | control | ' +
       'memory | unasked elections | failed requests |',
-    '|---|--:|--:|--:|--:|--:|--:|--:|',
+    '|---|--:|--:|--:|--:|--:|--:|--:|--:|',
     ...results.map(renderPhase),
-    ...skipped.map((name) => `| ${name} | not run | | | | | | |`),
+    ...skipped.map((name) => `| ${name} | not run | | | | | | | |`),
     '',
     '| | measured | aim | met |',
     '|---|--:|---|---|',

@@ -3,7 +3,7 @@ import { renderProgress, renderTables, type PhaseResult } from '../../bench/larg
 
 function createResult(name: string, outcome: PhaseResult['outcome']): PhaseResult {
   const counts = { unaskedElections: 0, failedVisits: 0, failedStaffRequests: 0 }
-  return { name, outcome, fromMs: 0, toMs: 2_000, samples: [], ...counts }
+  return { name, outcome, fromMs: 0, toMs: 2_000, samples: [], controlSamples: [], ...counts }
 }
 
 test('a run with unfinished phases marks them, and misses an aim', () => {

@@ -1,7 +1,7 @@
-import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import { isWorthCompressing, markCompressible } from '../server/compression.ts'
+import { createTimeSlice } from '../server/time-slice.ts'
 import type { Problem } from './problems.ts'
 
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
@@ -14,9 +14,12 @@ export type FileFormat = keyof typeof fileTypes
 /** Smaller pieces of a download are joined into chunks of at least this length. */
 const chunkLengthMin = 16 * 1024
 
+/** Joins texts into chunks. It asks for them in time slices, so their producer need not yield. */
 async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
+  const slice = createTimeSlice()
   let waiting = ''
   for await (const text of texts) {
+    await slice.step()
     waiting += text
     if (waiting.length < chunkLengthMin) continue
     yield Buffer.from(waiting)
@@ -27,19 +30,12 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
 
 /** A list with more items is streamed. A shorter one is sent whole, so that it can be compressed. */
 const wholeListLengthMax = 50
-/** A streamed list yields to the event loop after this many characters. */
-const lengthPerTurn = 256 * 1024
 
 async function* serializeList(field: string, items: readonly unknown[], others: object) {
   yield `{${JSON.stringify(field)}:[`
-  let length = 0
   for (const [index, item] of items.entries()) {
     const text = JSON.stringify(item)
     yield index === 0 ? text : `,${text}`
-    length += text.length
-    if (length < lengthPerTurn) continue
-    length = 0
-    await setImmediate()
   }
   const rest = JSON.stringify(others).slice(1)
   yield rest === '}' ? ']}' : `],${rest}`
@@ -134,9 +130,6 @@ export class ResponseFactory {
 
 type Page<Item, Cursor> = { readonly items: readonly Item[]; readonly next: Cursor | null }
 
-/** An order takes up to half a millisecond as CSV. */
-const itemsPerTurn = 25
-
 /**
  * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the
  * download starts, so that its failure still gets an error response.
@@ -149,13 +142,7 @@ export async function* formatPages<Item, Cursor>(
 ): AsyncGenerator<string> {
   yield header
   for (let page = first; ; page = await read(page.next)) {
-    for (let start = 0; start < page.items.length; start += itemsPerTurn) {
-      await setImmediate()
-      yield page.items
-        .slice(start, start + itemsPerTurn)
-        .map(format)
-        .join('')
-    }
+    for (const item of page.items) yield format(item)
     if (page.next === null) return
   }
 }

@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
@@ -10,6 +9,7 @@ import type { EventStream } from '../../core/routes/event-streams.ts'
 import { check } from '../../core/routes/input.ts'
 import { createLimitSchema } from '../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../core/routes/streams.ts'
+import { createTimeSlice } from '../../core/server/time-slice.ts'
 import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
@@ -57,13 +57,11 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
 
 type Serialize<Item> = (event: ShopEvent) => Item
 
-/** An event with an order and its invoice takes up to a millisecond. */
-const eventsPerTurn = 20
-
 async function serializePage<Item>({ events }: FeedPage, serialize: Serialize<Item>): Promise<Item[]> {
+  const slice = createTimeSlice()
   const items: Item[] = []
   for (const event of events) {
-    if (items.length % eventsPerTurn === 0) await setImmediate()
+    await slice.step()
     items.push(serialize(event))
   }
   return items

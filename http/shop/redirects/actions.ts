@@ -49,10 +49,7 @@ const columns: Columns<Redirect> = {
 
 /** Responds with all redirects in Shopify's format. */
 export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
-  const read = async (cursor?: string) => {
-    await setImmediate()
-    return await shop.node.redirects.list({ cursor, limit: exportPageSize })
-  }
+  const read = async (cursor?: string) => await shop.node.redirects.list({ cursor, limit: exportPageSize })
   const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
   const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
   return shop.responses.file(context, 'redirects', 'csv', texts)

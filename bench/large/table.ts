@@ -46,7 +46,7 @@ function findMax(
 
 /** Renders a phase as a row of the first table. */
 function renderPhase(result: PhaseResult): string {
-  const { name, fromMs, toMs, outcome, samples } = result
+  const { name, fromMs, toMs, outcome, samples, controlSamples } = result
   const turnMs = findMax(samples, 'turnMs')
   const cells = [
     name,
@@ -54,7 +54,7 @@ function renderPhase(result: PhaseResult): string {
     `${formatValue(turnMs, 'ms')} (${samples.find((sample) => sample.turnMs === turnMs)?.node ?? 'no node'})`,
     formatValue(findMax(samples, 'turnCpuMs'), 'ms'),
     formatValue(findMax(samples, 'wallMs'), 'ms'),
-    formatValue(findMax(result.controlSamples, 'turnMs'), 'ms'),
+    controlSamples.length === 0 ? 'failed' : formatValue(findMax(controlSamples, 'turnMs'), 'ms'),
     formatValue(findMax(samples, 'memoryMib'), 'MiB'),
     result.unaskedElections,
     result.failedVisits + result.failedStaffRequests,

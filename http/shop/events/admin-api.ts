@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
@@ -91,6 +92,8 @@ function streamFeed<Item extends { id: string; type: string }>(
     isSending = true
     try {
       while (hasMore && (await stream.waitForCapacity())) {
+        // On a voter with a fast client, nothing else in this loop waits for I/O.
+        await setImmediate()
         // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is
         // not missed.
         hasMore = false

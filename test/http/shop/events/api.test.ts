@@ -1,6 +1,6 @@
 /** The event feed over HTTP: pagination, streaming and expired cursors. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { streamQueueSizeBytesMax } from '../../../../http/core/routes/event-streams.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
 
@@ -84,6 +84,23 @@ test('a stream continues after a page that exceeds its queue limit', async () =>
     expect(changed.status).toBe(200)
   }
   expect(await frames(app, changes, {}, 'product.updated&limit=4')).toHaveLength(changes)
+})
+
+test('a stream that catches up reads one page per tick, even if no event matches', async () => {
+  const { app } = await stockedShop()
+  await order(app, 'a')
+  const read = app.node.feed.read.bind(app.node.feed)
+  const hadTicked: boolean[] = []
+  let hasTicked = true
+  vi.spyOn(app.node.feed, 'read').mockImplementation(async (query) => {
+    if (hadTicked.length === 10) return await read({ ...query, after: null })
+    hadTicked.push(hasTicked)
+    hasTicked = false
+    setImmediate(() => (hasTicked = true))
+    return { events: [], next: hadTicked.length, isEnd: false }
+  })
+  await frames(app, 1, {})
+  expect(hadTicked).not.toContain(false)
 })
 
 test('an expired cursor returns the export URLs for a resync', async () => {

@@ -1,9 +1,9 @@
 /** Production implementations of the clock, randomness, password hashing and logging. */
 
 import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
-import { statfsSync } from 'node:fs'
+import { constants, fstatSync, openSync, statfsSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { destination, pino, type DestinationStream } from 'pino'
+import { destination, pino, type DestinationStream, type Logger } from 'pino'
 import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../../util/clock.ts'
 import { Semaphore } from '../../util/concurrency.ts'
 import type { LogLevel, ProcessLog } from '../../util/log-level.ts'
@@ -191,22 +191,64 @@ const redactedFields = [
 
 /** Most bytes of log lines that are buffered while stdout is unwritable. */
 const logBufferBytesMax = 1024 * 1024
+/** How long after a failed write the buffered log lines are written again. */
+const logRetryMs = 100
+/** How long an exiting process waits for the reader of stdout to take the buffered log lines. */
+const logExitWaitMs = 2_000
+
+/** Returns a descriptor of stdout whose writes fail with `EAGAIN` instead of waiting for a slow reader. */
+function openStandardOutput(): number {
+  // Creating `process.stdout` makes a pipe or a socket non-blocking, but not a terminal.
+  const { fd } = process.stdout
+  try {
+    // Open a terminal or a pipe again. The new descriptor has its own flags, so another process that shares
+    // stdout can't make it blocking. A file has no reader to wait for, and must keep its offset.
+    return fstatSync(fd).isFile()
+      ? fd
+      : openSync('/dev/stdout', constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY)
+  } catch {
+    // A socket can't be opened again, and neither can a pipe or a terminal of another user.
+    return fd
+  }
+}
 
 /**
- * Returns a stdout stream that drops lines on write errors (full disk, closed terminal) instead of crashing.
+ * Returns a stream that writes each line to stdout at once, so that a crash loses none. While stdout takes
+ * nothing (a stalled reader, a full disk), the stream buffers lines, and drops those that don't fit.
+ * `reportDropped` gets the number of dropped lines when stdout works again.
  */
-function standardOutput(): DestinationStream {
-  const lines = destination({ fd: 1, sync: true, maxLength: logBufferBytesMax })
-  lines.on('error', () => undefined)
+function standardOutput(reportDropped: (count: number) => void): DestinationStream {
+  let droppedCount = 0
+  let waitUntilMs = 0
+  const lines = destination({
+    fd: openStandardOutput(),
+    sync: true,
+    maxLength: logBufferBytesMax,
+    retryEAGAIN: () => performance.now() < waitUntilMs,
+  })
+  const flush = (): void => {
+    // An empty write sends the buffered lines, even if the buffer is full. It returns whether few are left.
+    if (!lines.write('') || droppedCount === 0) return
+    reportDropped(droppedCount)
+    droppedCount = 0
+  }
+  const retry = setTimeout(flush, logRetryMs).unref()
+  lines.on('error', () => retry.refresh())
+  lines.on('drop', () => (droppedCount += 1))
+  process.on('exit', () => {
+    // Give a slow reader some time, because the last line says why the process ends.
+    waitUntilMs = performance.now() + logExitWaitMs
+    flush()
+  })
   return lines
 }
 
 /**
- * Returns a logger that writes JSON lines to stdout or `to`, synchronously so that a crash loses none. The
- * fields of `base` are added to every line.
+ * Returns a logger that writes JSON lines to `to`, or to stdout without waiting for its reader. The fields of
+ * `base` are added to every line.
  */
 export function systemLogger(options: { level: LogLevel; base: object; to?: DestinationStream }): ProcessLog {
-  const logger = pino(
+  const logger: Logger = pino(
     {
       level: options.level,
       base: options.base,
@@ -214,7 +256,10 @@ export function systemLogger(options: { level: LogLevel; base: object; to?: Dest
       formatters: { level: (label) => ({ level: label }) },
       redact: { paths: redactedFields.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     },
-    options.to ?? standardOutput(),
+    options.to ??
+      standardOutput((count) =>
+        logger.warn({ count }, 'log lines were dropped, because stdout was not writable'),
+      ),
   )
   let errorCount = 0
   return {

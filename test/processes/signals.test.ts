@@ -1,11 +1,21 @@
 // @module-tag gate
 // @module-tag end-to-end
 
-/** How a node handles signals, a closed terminal and an unwritable log. */
+/** How a node handles signals, a closed terminal, an unwritable log, and a bad copy after a stop. */
 
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  cpSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -13,11 +23,13 @@ import { soukCommand } from '../fixtures/bundle.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
+import { runProgram } from '../harness/run-program.ts'
 
 type StandaloneNode = {
   /** The shell command that starts the node. */
   readonly command: string
   readonly log: string
+  readonly dataDirectory: string
   /** The paths of the cluster secret, the administrator token and the log level. */
   readonly files: { readonly secret: string; readonly token: string; readonly level: string }
   /** Returns the status of a GET request, or null if the node does not respond. */
@@ -58,6 +70,7 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
   return {
     command: `exec "${soukCommand}" start ${flags}`,
     log,
+    dataDirectory: join(directory, 'a'),
     files: { secret, token, level },
     getStatus: request,
     isReady: async () => (await request('/readyz')) === 200,
@@ -137,4 +150,41 @@ test('a node keeps running when its log output is on a full disk', needs(linux),
   await until('it is ready', node.isReady)
   child.kill('SIGTERM')
   expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
+})
+
+test('a node serves requests and stops while nobody reads its log', needs(linux), async () => {
+  const node = await createStandaloneNode()
+  writeFileSync(node.files.level, 'debug')
+  // The test holds the pipe open and never reads. The pipe is full before the node writes its first line.
+  const pipe = `${node.log}.fifo`
+  expect((await runProgram('mkfifo', [pipe])).code).toBe(0)
+  const held = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK)
+  onTestFinished(() => closeSync(held))
+  writeSync(held, Buffer.alloc(4 * 1024 * 1024))
+  const child = node.run('sh', ['-c', `${node.command} > ${pipe} 2>&1`], 'ignore')
+  await until('it is ready', node.isReady)
+  expect(await node.getStatus('/api/products')).toBe(200)
+  child.kill('SIGTERM')
+  expect((await once(child, 'exit')) as unknown[]).toEqual([0, null])
+})
+
+test('a node refuses a directory that was copied while it ran and again after its stop', async () => {
+  const node = await createStandaloneNode()
+  const copy = `${node.dataDirectory}-copy`
+  const child = node.run('sh', ['-c', node.command], 'ignore')
+  await until('it is ready', node.isReady)
+  cpSync(node.dataDirectory, copy, { recursive: true })
+  child.kill('SIGTERM')
+  await once(child, 'exit')
+  cpSync(node.dataDirectory, copy, { recursive: true })
+
+  const command = node.command.replace(node.dataDirectory, copy)
+  const signal = AbortSignal.timeout(60_000)
+  const { code, stdout, stderr } = await runProgram('sh', ['-c', command], { signal })
+  expect(stdout + stderr).toContain('delete log.db-wal, shop.db-wal, local.db-wal.')
+  expect(code).toBe(1)
+
+  for (const name of ['log', 'shop', 'local']) rmSync(join(copy, `${name}.db-wal`))
+  node.run('sh', ['-c', command], 'ignore')
+  await until('the copy is ready', node.isReady)
 })

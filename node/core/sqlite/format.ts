@@ -94,23 +94,32 @@ export function* adoptBackup(blocks: Iterable<Uint8Array>): Generator<Uint8Array
 }
 
 /**
- * Returns the format version of a database file, or null if the file is missing, damaged or not of
- * `applicationId`. It reads the header without SQLite, which would checkpoint the file's WAL. Call it only
- * while this process has not opened the file.
+ * Returns the header and the size of a database file, or null if the file is missing or not a database. It
+ * reads without SQLite, which would apply the file's WAL. Call it only while this process has not opened the
+ * file, because closing a descriptor releases SQLite's locks.
  */
-export function readFormatVersion(path: string, applicationId: number): number | null {
+export function readHeader(path: string): { bytes: Buffer; sizeBytes: number } | null {
   using stack = new DisposableStack()
   const bytes = Buffer.alloc(header.sizeBytes)
-  let sizeBytes: number
   try {
     const descriptor = stack.adopt(openSync(path, 'r'), closeSync)
     readSync(descriptor, bytes)
-    sizeBytes = fstatSync(descriptor).size
+    if (bytes.toString('latin1', 0, header.magic.length) !== header.magic) return null
+    return { bytes, sizeBytes: fstatSync(descriptor).size }
   } catch {
     // Opening the database reports the reason.
     return null
   }
-  if (bytes.toString('latin1', 0, header.magic.length) !== header.magic) return null
+}
+
+/**
+ * Returns the format version of a database file, or null if the file is missing, damaged or not of
+ * `applicationId`. Like `readHeader`, call it only while this process has not opened the file.
+ */
+export function readFormatVersion(path: string, applicationId: number): number | null {
+  const file = readHeader(path)
+  if (file === null) return null
+  const { bytes, sizeBytes } = file
   const id = bytes.readUInt32BE(header.applicationId)
   // In an older format, the header of a file stayed empty until its first checkpoint.
   const isEmpty = id === 0 && sizeBytes === bytes.readUInt16BE(header.pageSize)

@@ -9,6 +9,7 @@ import { findLevelRefusal, type ClusterLevel } from '../log/feature-level.ts'
 import { createNode, readNode } from '../log/node-row.ts'
 import { LogStore } from '../log/store.ts'
 import type { Combined, Module } from '../module.ts'
+import { markCleanlyClosed } from '../sqlite/clean-close.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Layout } from './layout.ts'
 import { LocalDatabase } from './local.ts'
@@ -61,7 +62,7 @@ export type StoreHandles = {
    * transactions.
    */
   serialize(): { readonly [N in StoreName]: Buffer }
-  /** Closes the databases and releases the directory lock. */
+  /** Closes the databases, marks their files as cleanly closed, and releases the directory lock. */
   close(): void
 }
 
@@ -148,6 +149,7 @@ export function createStores<Modules extends readonly Module[]>(
     serialize: () => ({ log: log.serialize(), shop: shop.serialize(), local: local.serialize() }),
     close: () => {
       for (const name of storeNames) stores[name].close()
+      if (storage.directory !== null) for (const name of storeNames) markCleanlyClosed(connections[name].file)
       storage.release?.()
     },
   }

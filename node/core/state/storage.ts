@@ -16,7 +16,9 @@ import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
 import { closing } from '../../util/closing.ts'
 import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
+import { seePage } from '../../util/pages.ts'
 import { logSchema } from '../log/schema.ts'
+import { hasStaleWal } from '../sqlite/clean-close.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { findFormatRefusal, readFormatVersion } from '../sqlite/format.ts'
@@ -139,12 +141,25 @@ export function makeDirectory(path: string): void {
 }
 
 /**
- * Returns why this release can't use a data directory's format, or null if it can. It changes nothing in the
- * directory. `restart` says how to start without the data.
+ * Returns why SQLite must not open the databases of a data directory, or null if it may: the directory mixes
+ * the files of two copies, or has a format that this release can't use. It changes nothing in the directory.
+ * `restart` says how to start without the data.
  */
 export function findDirectoryRefusal(directory: string, restart = 'move the directory aside'): string | null {
   // The files of an interrupted creation or restore are incomplete, and the next attempt deletes them.
   if (['creating', 'restoring'].some((marker) => existsSync(join(directory, marker)))) return null
+  // An unusable database is never opened. It is set aside together with its WAL, or the node does not start.
+  const stale = storeNames.filter((name) => {
+    const path = join(directory, `${name}.db`)
+    return hasStaleWal(path) && !existsSync(path + unusableSuffix)
+  })
+  if (stale.length > 0)
+    return (
+      'it has files of an earlier copy, which would undo newer changes; nothing was changed. ' +
+      'Copy the stopped original again, into an empty directory. ' +
+      `If it is gone, delete ${stale.map((name) => `${name}.db-wal`).join(', ')}. ` +
+      seePage('troubles/does-not-start')
+    )
   const version = readFormatVersion(join(directory, 'log.db'), logSchema.applicationId)
   return version === null ? null : findFormatRefusal(version, restart)
 }
@@ -152,7 +167,7 @@ export function findDirectoryRefusal(directory: string, restart = 'move the dire
 /**
  * Returns the id of the cluster that a data directory belongs to, or null if it has none yet. It does not
  * lock the directory, so a node may be running.
- * @throws StorageError if the directory is damaged or has another format.
+ * @throws StorageError if the directory is damaged, or `findDirectoryRefusal` refuses it.
  */
 export function peekClusterId(directory: string): string | null {
   return peekNode(directory, 'cluster_id')
@@ -217,8 +232,8 @@ export class DirectoryStorage implements StorageBackend {
 
   /**
    * Creates the directory (except for `recover`), locks it, and cleans up after a crash.
-   * @throws StorageError if it is locked or has another format, or if a recovery or restore is unfinished and
-   * `purpose` is not to resume it.
+   * @throws StorageError if it is locked, if `findDirectoryRefusal` refuses it, or if a recovery or restore
+   * is unfinished and `purpose` is not to resume it.
    */
   constructor({ schemas }: Layout, directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
     this.#schemas = { ...schemas, log: logSchema }

@@ -45,11 +45,19 @@ function usedDirectory(products = 2): string {
   return directory
 }
 
+/**
+ * Returns the bytes of the databases, without the journal mode and the two change counters of each header.
+ * Opening a cleanly closed database switches it back to WAL mode, which changes those fields and no data.
+ */
 function readFiles(directory: string): { [name: string]: string } {
   const names = readdirSync(directory).filter((name) => files.includes(name))
-  return Object.fromEntries(
-    names.map((name) => [name, readFileSync(join(directory, name)).toString('base64')]),
-  )
+  const isModeField = (at: number): boolean => [18, 19, 24, 25, 26, 27, 92, 93, 94, 95].includes(at)
+  const read = (name: string): string => {
+    const bytes = readFileSync(join(directory, name))
+    bytes.set(bytes.subarray(0, 100).map((byte, at) => (isModeField(at) ? 0 : byte)))
+    return bytes.toString('base64')
+  }
+  return Object.fromEntries(names.map((name) => [name, read(name)]))
 }
 
 function catchOpenFailure(directory: string, more = {}): StorageError {

@@ -1,7 +1,7 @@
 /** Finds out how old a backup is, for `souk backup verify`. */
 
 import { statSync } from 'node:fs'
-import { listBucket } from '../../ops/backup/bucket/keys.ts'
+import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { selectNamed } from '../../ops/backup/bucket/reader.ts'
 import { hashBucketUrl } from '../../ops/backup/bucket/status.ts'
 import { verifyBackup } from '../../ops/backup/file.ts'
@@ -34,12 +34,12 @@ export async function readBackupDate(
     using files = new DisposableStack()
     return { kind: 'file', atMs: verifyBackup(await openBackupFile(opened, workspace, files)).summary.atMs }
   }
-  const { timelines } = await listBucket(opened.current)
+  const { timelines } = await listBucket(opened.bucket, { withDeleted: true })
   let atMs = 0
-  for (const { full, log } of selectNamed(await listHistories(opened.current, timelines), flags.cluster)) {
+  for (const { full, log } of selectNamed(await listHistories(opened.bucket, timelines), flags.cluster)) {
     for (const backup of full) atMs = Math.max(atMs, backup.atMs, backup.changedAtMs)
     for (const segment of log) atMs = Math.max(atMs, segment.atMs)
   }
-  const location = hashBucketUrl((await opened.directory?.findId()) ?? opened.current.url)
+  const location = hashBucketUrl((await opened.directory?.findId()) ?? opened.bucket.url)
   return { kind: 'bucket', atMs, location }
 }

@@ -16,16 +16,14 @@ import { findNewestBackup } from './old-files.ts'
 import { isRecoveryFile, readRecoveryFile } from './recovery-file.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts'
-import { VersionedBucket } from './versioned-bucket.ts'
 
 const readSizeBytes = 1024 * 1024
 
-/** A bucket, with the objects that it has now, and with those that its versioning has kept too. */
+/** An S3 bucket, or a directory that is used as a bucket. */
 type BucketSource = {
   readonly kind: 'bucket'
-  readonly current: Bucket
-  readonly versioned: Bucket
-  /** Returns whether `versioned` could not list versions. */
+  readonly bucket: Bucket
+  /** Returns whether a listing has shown that the key or the server does not list versions. */
   lacksVersions(): boolean
   readonly directory?: DirectoryBucket
 }
@@ -37,8 +35,7 @@ function openPath(path: string, key: BackupKey | null): BucketSource | PathSourc
     findNewestBackup(path) !== null && globSync('shops/*/*/full/*', { cwd: path }).length === 0
   if (!statSync(path).isDirectory() || hasOnlyFiles()) return { kind: 'path', path, key }
   const directory = new DirectoryBucket(path)
-  const bucket = encryptBucket(directory, key)
-  return { kind: 'bucket', current: bucket, versioned: bucket, lacksVersions: () => false, directory }
+  return { kind: 'bucket', bucket: encryptBucket(directory, key), lacksVersions: () => false, directory }
 }
 
 /**
@@ -63,13 +60,7 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
   const credentials =
     stored === undefined ? readS3Credentials(flags.s3CredentialsFile) : parseS3Credentials(stored, source)
   const bucket = new S3Bucket(address, service, credentials)
-  const versions = new VersionedBucket(bucket)
-  return {
-    kind: 'bucket',
-    current: encryptBucket(bucket, key),
-    versioned: encryptBucket(versions, key),
-    lacksVersions: () => versions.isRefused,
-  }
+  return { kind: 'bucket', bucket: encryptBucket(bucket, key), lacksVersions: () => !bucket.listsVersions }
 }
 
 /**

@@ -2,7 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { checkEncryption, listBucket } from '../../ops/backup/bucket/keys.ts'
+import { checkEncryption } from '../../ops/backup/bucket/keys.ts'
+import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
 import type { BackupPorts } from '../../ops/backup/module.ts'
 import {
@@ -56,7 +57,7 @@ export async function compareWithBackup(
     const path = source.directory?.url
     if (path !== undefined && !hasObjects(path))
       throw new SoukError('storage-failed', `${path} holds no backup, so it may not be mounted`)
-    return await compareWithBucket(source.versioned, survivor)
+    return await compareWithBucket(source.bucket, survivor)
   }
   const reachIndex = survivor.committedIndex ?? 0
   const covered = toCovered(survivor, reachIndex)
@@ -71,7 +72,7 @@ export async function compareWithBackup(
 export function openBucket(flags: BackupSource): Bucket {
   const source = flags.backupTo === null ? null : openSource(flags.backupTo, flags)
   if (source?.kind !== 'bucket') throw new UsageError('--backup-to names no bucket')
-  return source.current
+  return source.bucket
 }
 
 /** Returns the bucket of `--backup-to`, or null if there is none, or it can't be opened. */

@@ -2,7 +2,8 @@
 
 import { dirname } from 'node:path'
 import { listRecords, readFencingRecords } from '../../ops/backup/bucket/fencing.ts'
-import { listBucket, plainSuffix } from '../../ops/backup/bucket/keys.ts'
+import { plainSuffix } from '../../ops/backup/bucket/keys.ts'
+import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { decodeObject, erasureSchema } from '../../ops/backup/bucket/objects.ts'
 import { BucketReader, listClusters } from '../../ops/backup/bucket/reader.ts'
 import type { RestorePorts } from '../../ops/backup/restore/restore.ts'

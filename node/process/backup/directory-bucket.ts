@@ -4,7 +4,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { ownerOnly } from '../../core/sqlite/open.ts'
 import { ownerOnlyDirectory } from '../../core/state/storage.ts'
-import type { BackupDirectory, Bucket, FileRetention, ListedObject } from '../../ops/backup/bucket/port.ts'
+import type {
+  BackupDirectory,
+  Bucket,
+  FileRetention,
+  ListedObject,
+  ListOptions,
+} from '../../ops/backup/bucket/port.ts'
 import { batches } from '../../util/batches.ts'
 import { hourMs } from '../../util/durations.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -71,9 +77,8 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
     return bytes
   }
 
-  async *list(prefix: string): AsyncGenerator<ListedObject> {
-    for await (const object of this.#walk(prefix.slice(0, prefix.lastIndexOf('/') + 1)))
-      if (object.key.startsWith(prefix)) yield object
+  async *list(prefix: string, options: ListOptions = {}): AsyncGenerator<ListedObject> {
+    yield* this.#walk(prefix, options)
     await this.#assertMounted()
   }
 
@@ -143,16 +148,19 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
       await this.#files.run('fsync', dirname(folder))
   }
 
-  async #listNames(path: string): Promise<Iterable<string>> {
+  async #listNames(path: string): Promise<IteratorObject<string>> {
     return (await this.#files.run('joinNames', path)).matchAll(/[^/]+/g).map(([name]) => name)
   }
 
-  async *#walk(folder: string): AsyncGenerator<ListedObject> {
+  async *#walk(prefix: string, { after = '', isShallow }: ListOptions): AsyncGenerator<ListedObject> {
+    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1)
     const path = join(this.url, folder)
-    for (const names of batches(await this.#listNames(path), pageBounds, () => 0))
+    const isWanted = (name: string): boolean => (folder + name).startsWith(prefix) && folder + name > after
+    for (const names of batches((await this.#listNames(path)).filter(isWanted), pageBounds, () => 0))
       for (const { name, sizeBytes, isFolder } of await this.#files.run('statAll', path, names)) {
         if (!isFolder) yield { key: folder + name, sizeBytes }
-        else if (name !== markerName) yield* this.#walk(`${folder}${name}/`)
+        else if (isShallow) yield { key: `${folder}${name}/`, sizeBytes }
+        else if (name !== markerName) yield* this.#walk(`${folder}${name}/`, {})
       }
   }
 }

@@ -1,6 +1,7 @@
 /** `souk backup discard`: deletes the backups of another cluster or history from the bucket. */
 
-import { filterObjects, listObjects, listBucket, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
+import { filterObjects, listObjects, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
+import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { concurrentRequestsMax, isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
 import { BucketReader, selectNamed } from '../../ops/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../../ops/backup/bucket/retention.ts'

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { isFencingKey, plainSuffix } from '../../ops/backup/bucket/keys.ts'
-import type { Bucket, ListedObject } from '../../ops/backup/bucket/port.ts'
+import type { Bucket, ListedObject, ListOptions } from '../../ops/backup/bucket/port.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { toPlainSize, type BackupKey } from './backup-key.ts'
 
@@ -32,9 +32,9 @@ class EncryptedBucket implements Bucket {
   }
 
   /** Returns no bytes for an object that does not decrypt, so that it fails its checksum. */
-  async get(key: string): Promise<Uint8Array | null> {
-    if (isFencingKey(key)) return await this.#bucket.get(key)
-    const stored = await this.#bucket.get(key + this.#suffix)
+  async get(key: string, versionId?: string): Promise<Uint8Array | null> {
+    if (isFencingKey(key)) return await this.#bucket.get(key, versionId)
+    const stored = await this.#bucket.get(key + this.#suffix, versionId)
     if (stored === null) return null
     return await buffer(this.#key.decrypt([stored])).catch((error: unknown) => {
       if (isSoukError(error) && error.code === 'invalid-request') return new Uint8Array()
@@ -42,12 +42,12 @@ class EncryptedBucket implements Bucket {
     })
   }
 
-  async *list(prefix: string): AsyncGenerator<ListedObject> {
-    for await (const object of this.#bucket.list(prefix)) {
+  async *list(prefix: string, options?: ListOptions): AsyncGenerator<ListedObject> {
+    for await (const object of this.#bucket.list(prefix, options)) {
       const { key, sizeBytes } = object
       if (key.endsWith(this.#suffix))
-        yield { key: key.slice(0, -this.#suffix.length), sizeBytes: toPlainSize(sizeBytes) }
-      else yield isFencingKey(key) || key.endsWith('.age') ? object : { key: key + plainSuffix, sizeBytes }
+        yield { ...object, key: key.slice(0, -this.#suffix.length), sizeBytes: toPlainSize(sizeBytes) }
+      else yield isFencingKey(key) || key.endsWith('.age') ? object : { ...object, key: key + plainSuffix }
     }
   }
 

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { Parser } from 'htmlparser2'
-import type { Bucket, ListedObject } from '../../ops/backup/bucket/port.ts'
+import { isRefused, type Bucket, type ListedObject, type ListOptions } from '../../ops/backup/bucket/port.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { BucketAddress, S3Flags } from '../flags/backup-flags.ts'
 import type { S3Credentials } from './s3-credentials.ts'
@@ -13,6 +13,8 @@ const uploadBytesPerMsMin = 32
 const requestMsMax = 10 * 60_000
 const responseSizeBytesMax = 64 * 1024 * 1024
 const listingPagesMax = 10_000
+/** Stands for the size of a delete marker, which differs from that of every version. */
+const markerSize = 'none'
 /** Only reads and deletions are retried here. An upload is retried by its caller, under a new key. */
 const retryDelaysMs = [200, 1_000]
 
@@ -29,13 +31,26 @@ const remedies: { readonly [code: string]: string } = {
 type Method = 'GET' | 'PUT' | 'DELETE'
 type Reply = { readonly status: number; readonly headers: Headers; readonly body: Buffer }
 
-/** One version of an object in a bucket with versioning. */
-export type ObjectVersion = ListedObject & { readonly versionId: string; readonly isLatest: boolean }
-
 type Fields = { [name: string]: string | undefined }
 
-/** Returns the texts of a listing's own elements, and those of each element named `item`. */
-function parseListing(body: Buffer, item: string): { page: Fields; items: Fields[] } {
+/** The two ways to list a bucket. `markers` maps each parameter that continues a listing to its element. */
+const listings = {
+  objects: {
+    query: 'list-type=2',
+    root: 'ListBucketResult',
+    start: 'start-after',
+    markers: { 'continuation-token': 'NextContinuationToken' },
+  },
+  versions: {
+    query: 'versions=',
+    root: 'ListVersionsResult',
+    start: 'key-marker',
+    markers: { 'key-marker': 'NextKeyMarker', 'version-id-marker': 'NextVersionIdMarker' },
+  },
+}
+
+/** Returns the texts of a listing's own elements, and those of each object, version, marker and folder. */
+function parsePage(body: Buffer): { page: Fields; items: Fields[] } {
   const open: { readonly fields: Fields; text: string }[] = [{ fields: {}, text: '' }]
   const result = { page: {} as Fields, items: [] as Fields[] }
   const handlers = {
@@ -44,12 +59,28 @@ function parseListing(body: Buffer, item: string): { page: Fields; items: Fields
     onclosetag(name: string) {
       const { fields, text } = open.pop()!
       if (open.length === 1) result.page = fields
-      else if (name === item) result.items.push(fields)
+      else if (name === 'Contents' || name === 'Version') result.items.push(fields)
+      else if (name === 'DeleteMarker') result.items.push({ ...fields, Size: markerSize })
+      else if (name === 'CommonPrefixes') result.items.push({ Key: fields['Prefix'], Size: '0' })
       else open.at(-1)!.fields[name] = text
     },
   }
   new Parser(handlers, { xmlMode: true }).end(body.toString())
   return result
+}
+
+/**
+ * Describes the oldest version of a key. `items` has the key's versions, newest first, and its delete
+ * markers. Returns null if only markers are left.
+ */
+function describeOriginal(key: string, items: readonly Fields[]): ListedObject | null {
+  const original = items.findLast(({ Size }) => Size !== markerSize)
+  if (original === undefined) return null
+  const object = { key, sizeBytes: Number(original['Size']) }
+  if (items.length === 1) return object
+  // SeaweedFS 4.18 also calls an object from before versioning the latest version, even after its deletion.
+  const isDeleted = items.some(({ IsLatest, Size }) => IsLatest === 'true' && Size !== original['Size'])
+  return { ...object, isDeleted, versionId: original['VersionId'] }
 }
 
 function readErrorCode({ body }: Reply): string {
@@ -75,8 +106,8 @@ export function locateBucket(name: string, endpoint: string | null, region: stri
 }
 
 /**
- * A bucket at any S3-compatible service. A node uses only PutObject, GetObject, DeleteObject and
- * ListObjectsV2.
+ * A bucket at any S3-compatible service. A node uses only PutObject, GetObject, DeleteObject,
+ * ListObjectsV2 and, if it may, ListObjectVersions.
  */
 export class S3Bucket implements Bucket {
   readonly url: string
@@ -86,6 +117,8 @@ export class S3Bucket implements Bucket {
   readonly #region: string
   readonly #timeoutMs: number
   #credentials: S3Credentials
+  /** Whether the server lists versions for this key, or null until a listing has shown that. */
+  listsVersions: boolean | null = null
 
   constructor(
     address: BucketAddress,
@@ -103,6 +136,7 @@ export class S3Bucket implements Bucket {
 
   replaceCredentials(credentials: S3Credentials): void {
     this.#credentials = credentials
+    this.listsVersions = null
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
@@ -120,33 +154,36 @@ export class S3Bucket implements Bucket {
     if (reply.status !== 404) this.#check('a deletion', reply)
   }
 
-  async *list(prefix: string): AsyncGenerator<ListedObject> {
-    const listing = { query: 'list-type=2', root: 'ListBucketResult', item: 'Contents' }
-    const markers = { 'continuation-token': 'NextContinuationToken' }
-    for await (const { key, sizeBytes } of this.#listPages(prefix, listing, markers)) yield { key, sizeBytes }
+  async *list(prefix: string, options: ListOptions = {}): AsyncGenerator<ListedObject> {
+    let isVersionsRefused = false
+    if (!options.skipsDeleted && this.listsVersions !== false)
+      try {
+        for await (const object of this.#listPages(prefix, options, listings.versions)) {
+          this.listsVersions = true
+          yield object
+        }
+        // Some servers list no versions of a bucket without versioning, so an empty result proves nothing.
+        if (this.listsVersions) return
+      } catch (error) {
+        if (!isRefused(error)) throw error
+        isVersionsRefused = true
+      }
+    yield* this.#listPages(prefix, options, listings.objects)
+    // The refusal is remembered only now, because a wrong key or clock fails both kinds of listing.
+    if (isVersionsRefused) this.listsVersions ??= false
   }
 
-  /**
-   * Yields the versions of the objects below `prefix`, those of one key newest first, without delete markers.
-   */
-  async *listVersions(prefix: string): AsyncGenerator<ObjectVersion> {
-    const listing = { query: 'versions=', root: 'ListVersionsResult', item: 'Version' }
-    const markers = { 'key-marker': 'NextKeyMarker', 'version-id-marker': 'NextVersionIdMarker' }
-    for await (const { key, sizeBytes, fields } of this.#listPages(prefix, listing, markers))
-      yield { key, sizeBytes, versionId: fields['VersionId'] ?? '', isLatest: fields['IsLatest'] === 'true' }
-  }
-
-  /** `markers` maps each parameter that continues a listing to the element that has its value. */
   async *#listPages(
     prefix: string,
-    { query, root, item }: { readonly query: string; readonly root: string; readonly item: string },
-    markers: { readonly [parameter: string]: string },
-  ) {
-    const start = `?${query}&prefix=${encodeURIComponent(this.#prefix + prefix)}`
-    let continuation = ''
+    { after, isShallow }: ListOptions,
+    { query, root, start, markers }: (typeof listings)[keyof typeof listings],
+  ): AsyncGenerator<ListedObject> {
+    const path = `?${query}&prefix=${encodeURIComponent(this.#prefix + prefix)}${isShallow ? '&delimiter=%2F' : ''}`
+    let position = after === undefined ? '' : `&${start}=${encodeURIComponent(this.#prefix + after)}`
+    const itemsByKey = new Map<string, Fields[]>()
     for (let pages = 0; pages < listingPagesMax; pages += 1) {
-      const body = this.#check('a listing', await this.#sendWithRetries('GET', start + continuation))
-      const { page, items } = parseListing(body, item)
+      const body = this.#check('a listing', await this.#sendWithRetries('GET', path + position))
+      const { page, items } = parsePage(body)
       // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut
       // short.
       if (
@@ -154,13 +191,20 @@ export class S3Bucket implements Bucket {
         items.some(({ Key, Size }) => Key === undefined || Size === undefined)
       )
         throw failure('sent no valid listing; check --s3-endpoint', { isRefused: true })
-      for (const fields of items)
-        yield { key: fields['Key']!.slice(this.#prefix.length), sizeBytes: Number(fields['Size']), fields }
-      if (page['IsTruncated'] !== 'true') return
-      continuation = Object.entries(markers)
+      const isLast = page['IsTruncated'] !== 'true'
+      for (const item of items) itemsByKey.getOrInsert(item['Key']!, []).push(item)
+      for (const [key, versions] of itemsByKey) {
+        // The versions of the last key may continue on the next page.
+        if (!isLast && page['NextKeyMarker']?.startsWith(key)) continue
+        itemsByKey.delete(key)
+        const object = describeOriginal(key.slice(this.#prefix.length), versions)
+        if (object !== null) yield object
+      }
+      if (isLast) return
+      position = Object.entries(markers)
         .map(([parameter, name]) => (page[name] ? `&${parameter}=${encodeURIComponent(page[name])}` : ''))
         .join('')
-      if (continuation === '') break
+      if (position === '') break
     }
     throw failure('sent a listing that does not end')
   }
@@ -172,8 +216,8 @@ export class S3Bucket implements Bucket {
     const region = reply.headers.get('x-amz-bucket-region') ?? ''
     const hint =
       remedy.endsWith('--s3-region') && /^[\w-]{1,64}$/.test(region) ? `: the bucket is in ${region}` : ''
-    const isRefused = [400, 403, 405, 501].includes(reply.status)
-    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}${hint}`, { isRefused })
+    const data = { isRefused: [400, 403, 405, 501].includes(reply.status) }
+    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}${hint}`, data)
   }
 
   async #sendWithRetries(method: Method, path: string): Promise<Reply> {

@@ -3,7 +3,8 @@
 import { statSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../../core/log/calendar.ts'
-import { listBucket, type Listing } from '../../ops/backup/bucket/keys.ts'
+import type { Listing } from '../../ops/backup/bucket/keys.ts'
+import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
 import { verifyBackup, type Summary } from '../../ops/backup/file.ts'
 import { fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
@@ -183,7 +184,7 @@ async function restoreBucket(
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
 ): Promise<string[]> {
-  let listing = await listBucket(bucket)
+  let listing = await listBucket(bucket, { withDeleted: true })
   for (let attempt = 1; ; attempt += 1)
     try {
       const facts = await restoreListed(bucket, listing, choice, ports)
@@ -192,7 +193,7 @@ async function restoreBucket(
     } catch (error) {
       if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
       const before = listing
-      listing = await listBucket(bucket)
+      listing = await listBucket(bucket, { withDeleted: true })
       if (isDeepStrictEqual(listing, before)) throw error
     }
   return await restoreBucket(bucket, choice, { ...ports, takeover: undefined })
@@ -210,7 +211,7 @@ export async function restoreFrom(
 ): Promise<string[]> {
   const isCopy = flags.data === null || chooseCopy(flags)
   const opened = openSource(source, flags)
-  const bucket = opened.kind === 'bucket' ? opened.current : isCopy ? null : tryOpenBucket(flags)
+  const bucket = opened.kind === 'bucket' ? opened.bucket : isCopy ? null : tryOpenBucket(flags)
   const takeover = isCopy ? undefined : createTakeoverPorts(flags, bucket, source, processPorts.isListening)
   const ports = {
     ...processPorts,
@@ -227,7 +228,7 @@ export async function restoreFrom(
   }
   if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
     throw new UsageError('--to: that time is in the future')
-  const facts = await restoreBucket(opened.versioned, { ...flags, toMs: flags.to, checksAll: false }, ports)
+  const facts = await restoreBucket(opened.bucket, { ...flags, toMs: flags.to, checksAll: false }, ports)
   const note = 'deleted objects were not looked for, because the key or the server does not list versions'
   return opened.lacksVersions() ? facts.toSpliced(1, 0, note) : facts
 }
@@ -252,7 +253,7 @@ export async function verifyRestorable(
       data: null,
       yes: false,
     }
-    return await restoreBucket(opened.current, choice, ports)
+    return await restoreBucket(opened.bucket, choice, ports)
   }
   using workspace = new RestoreWorkspace(null)
   const facts = await restoreFile(findFile(opened.path), workspace.directory, ports, opened.key)

@@ -5,7 +5,7 @@
 
 import { productionLimits } from '../../../node/core/log/limits.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
-import { listBucket } from '../../../node/ops/backup/bucket/keys.ts'
+import { listBucket } from '../../../node/ops/backup/bucket/listing.ts'
 import { listHistories } from '../../../node/ops/backup/history/histories.ts'
 import { fenceShop, type TakeoverPorts } from '../../../node/ops/backup/history/takeover.ts'
 import { mailSetting } from '../../../node/shop/mail/mail.ts'

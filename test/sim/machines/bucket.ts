@@ -1,4 +1,4 @@
-import type { Bucket, ListedObject } from '../../../node/ops/backup/bucket/port.ts'
+import type { Bucket, ListedObject, ListOptions } from '../../../node/ops/backup/bucket/port.ts'
 import type { Clock } from '../../../node/util/clock.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { pause } from '../../../node/util/timing.ts'
@@ -52,11 +52,17 @@ export class SimBucket implements Bucket {
     this.writes.push(`delete ${key}`)
   }
 
-  async *list(prefix: string): AsyncGenerator<ListedObject> {
+  /** Lists the newest objects first, because a real server may use any order. */
+  async *list(prefix: string, { after = '', isShallow }: ListOptions = {}): AsyncGenerator<ListedObject> {
+    const folders = new Set<string>()
     for (const key of [...this.objects.keys()].reverse()) {
       const bytes = this.objects.get(key)
-      if (bytes !== undefined && key.startsWith(prefix)) yield { key, sizeBytes: bytes.byteLength }
+      if (bytes === undefined || !key.startsWith(prefix) || key <= after) continue
+      const folder = key.slice(0, key.indexOf('/', prefix.length) + 1)
+      if (isShallow && folder !== '') folders.add(folder)
+      else yield { key, sizeBytes: bytes.byteLength }
     }
+    for (const key of folders) yield { key, sizeBytes: 0 }
   }
 
   /**
@@ -94,11 +100,11 @@ export class SimBucket implements Bucket {
       put: (key, bytes) => request('put', key, () => this.put(key, bytes)),
       get: (key) => request('read', key, () => this.get(key)),
       delete: (key) => request('delete', key, () => this.delete(key)),
-      async *list(prefix) {
+      async *list(prefix, options) {
         const turnPage = (): Promise<null> => request('read', prefix, async () => null)
         await turnPage()
         let count = 0
-        for await (const object of list(prefix)) {
+        for await (const object of list(prefix, options)) {
           yield object
           if (++count % keysPerPage === 0) await turnPage()
         }

@@ -27,13 +27,15 @@ export async function readFencingRecords(
   known: StoredRecords = new Map(),
   objects: AsyncIterable<ListedObject> | Iterable<ListedObject> = bucket.list(formatFencingPrefix(origin)),
 ): Promise<StoredRecords> {
-  const keys: string[] = []
-  for await (const { key, sizeBytes } of objects)
-    if (recordPattern.test(key) && sizeBytes <= recordSizeBytesMax && keys.push(key) === recordsMax) break
+  const listed: ListedObject[] = []
+  for await (const object of objects) {
+    const isRecord = recordPattern.test(object.key) && object.sizeBytes <= recordSizeBytesMax
+    if (isRecord && listed.push(object) === recordsMax) break
+  }
   const records = new Map<string, FencingRecord | null>()
-  await mapConcurrently(keys, concurrentRequestsMax, async (key) => {
+  await mapConcurrently(listed, concurrentRequestsMax, async ({ key, versionId }) => {
     if (known.has(key)) return void records.set(key, known.get(key)!)
-    const bytes = await bucket.get(key)
+    const bytes = await bucket.get(key, versionId)
     if (bytes === null) return
     records.set(key, fencingRecordSchema.safeParse(tryParseJson(Buffer.from(bytes).toString())).data ?? null)
   })
@@ -76,7 +78,7 @@ export class FencingExchange {
     const origin = stores.shop.timelines.origin()!
     const objects: ListedObject[] = []
     for await (const object of this.#bucket.list(formatFencingPrefix(origin)))
-      if (objects.push(object) === listedMax) break
+      if (!object.isDeleted && objects.push(object) === listedMax) break
     this.#known = await readFencingRecords(this.#bucket, origin, this.#known, objects)
     const records = listRecords(this.#known)
     for (const record of records) fence.observe(record)
@@ -99,8 +101,8 @@ export function guardBucket({ fence }: Core, bucket: Bucket, prepare: () => Prom
   }
   return {
     url: bucket.url,
-    get: (key) => bucket.get(key),
-    list: (prefix) => bucket.list(prefix),
+    get: (key, versionId) => bucket.get(key, versionId),
+    list: (prefix, options) => bucket.list(prefix, options),
     async put(key, bytes) {
       await checkPermit(/\/(log|erased|images)\//.test(key))
       await prepare()

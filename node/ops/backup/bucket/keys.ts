@@ -45,12 +45,13 @@ const fieldNames = {
   history: ['index', 'startedAtMs'],
 } as const
 
-type Kind = keyof typeof fieldNames
+/** The kinds of object that a timeline has. */
+export type Kind = keyof typeof fieldNames
 const kinds = Object.keys(fieldNames) as Kind[]
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
 
 /** An object of Souk's. It `isWhole` if it has the size in its key, and the reader's encryption. */
-export type StoredObject = { readonly key: string; readonly isWhole: boolean }
+export type StoredObject = Omit<ListedObject, 'sizeBytes'> & { readonly isWhole: boolean }
 /** The last log entry that an object depends on, and its generation. */
 export type Stamp = { readonly index: LogIndex; readonly generation: string }
 /** An object of a timeline. One of 1.0.0-rc.2 has no stamp. */
@@ -71,7 +72,8 @@ export type Listing = {
   readonly images: readonly StoredImage[]
 }
 
-const root = 'shops/'
+/** What all of Souk's keys start with. */
+export const root = 'shops/'
 const checksumLength = 32
 /** 80 bits. Each guess takes an upload, and a file's name may have only 255 bytes. */
 const signatureLength = 20
@@ -89,14 +91,22 @@ export const plainSuffix = '.plain'
 /** Returns the start of a key, up to the first field that is not given. */
 export function formatStem<K extends Kind>(id: WriterId, kind: K, fields: Partial<Fields<K>>): string {
   const numbers = fieldNames[kind].flatMap((name) => (fields as Record<string, number>)[name] ?? [])
-  const texts = numbers.map((value, position) =>
-    String(Math.floor(value)).padStart(position === 0 ? 15 : 0, '0'),
-  )
+  const texts = numbers.map((value, position) => (position === 0 ? formatIndex(value) : Math.floor(value)))
   const generation = findGeneration(id.writtenBy ?? [], getStampIndex(fields))
   if (generation !== null) texts.push(`g${generation}`)
-  const folder =
+  return formatFolder(id, kind) + texts.join('-')
+}
+
+/** Pads a log index with zeros, so that keys sort in log order. */
+export function formatIndex(index: LogIndex): string {
+  return String(index).padStart(15, '0')
+}
+
+/** Returns the folder of one kind of a timeline's objects, with a trailing slash. */
+export function formatFolder(id: TimelineId, kind: Kind): string {
+  const parent =
     kind === 'history' ? `${formatFencingPrefix(id.origin)}${id.cluster}/` : formatClusterPrefix(id)
-  return `${folder}${kind}/${texts.join('-')}`
+  return `${parent}${kind}/`
 }
 
 function getStampIndex(fields: { readonly [name: string]: number | undefined }): LogIndex {
@@ -182,47 +192,46 @@ export function matchesKey(key: string, bytes: Uint8Array): boolean {
   return unsigned.endsWith(computeChecksum(unsigned.slice(0, -checksumLength), bytes))
 }
 
-/** Lists the whole bucket, or some `objects` of it. Those with other keys are not Souk's, and are ignored. */
-export async function listBucket(
+/** The result of `parseObject`. */
+type ParsedObject =
+  | { readonly kind: 'image'; readonly object: StoredImage }
+  | { readonly kind: Kind; readonly id: TimelineId; readonly object: StampedObject }
+
+/**
+ * Reads the fields in the key of a listed object. Returns null if the object is not Souk's, or is still being
+ * uploaded.
+ * @throws `storage-failed`
+ */
+export async function parseObject(
   bucket: Bucket,
-  objects: AsyncIterable<ListedObject> | Iterable<ListedObject> = bucket.list(root),
-): Promise<Listing> {
-  const timelines = new Map<string, StoredTimeline>()
-  const images: StoredImage[] = []
-  for await (const { key, sizeBytes } of objects) {
-    const match = keyPattern.exec(key)?.slice(1)
-    if (match === undefined) continue
-    const [origin, name, cluster, kind, numbers, generation, size] = match as [
-      ClusterId,
-      ImageName | undefined,
-      ClusterId,
-      Kind,
-      string,
-      string | undefined,
-      string,
-    ]
-    // rclone lists an upload that is in progress, but does not serve it.
-    const isReadable = describeEncryption(key) === null
-    const storedBytes =
-      sizeBytes === Number(size) || !isReadable ? sizeBytes : (await bucket.get(key))?.byteLength
-    if (storedBytes === undefined) continue
-    const object = { key, isWhole: isReadable && storedBytes === Number(size) }
-    if (name !== undefined) {
-      images.push({ ...object, origin, name })
-      continue
-    }
-    const values = numbers.split('-').map(Number)
-    if (values.length !== fieldNames[kind].length) continue
-    const fields = Object.fromEntries(fieldNames[kind].map((field, position) => [field, values[position]]))
-    const timeline = timelines.getOrInsertComputed(origin + cluster, () =>
-      createEmptyTimeline({ origin, cluster }),
-    )
-    const stamp = generation === undefined ? null : { index: getStampIndex(fields), generation }
-    timeline[kind].push({ ...object, ...fields, stamp } as never)
-  }
-  for (const timeline of timelines.values())
-    for (const kind of kinds) timeline[kind].sort((one, other) => (one.key < other.key ? -1 : 1))
-  return { timelines: [...timelines.values()], images }
+  { sizeBytes, ...listed }: ListedObject,
+): Promise<ParsedObject | null> {
+  const { key } = listed
+  const match = keyPattern.exec(key)?.slice(1)
+  if (match === undefined) return null
+  const [origin, name, cluster, kind, numbers, generation, size] = match as [
+    ClusterId,
+    ImageName | undefined,
+    ClusterId,
+    Kind,
+    string,
+    string | undefined,
+    string,
+  ]
+  // rclone lists an upload that is in progress, but does not serve it.
+  const isReadable = describeEncryption(key) === null
+  const storedBytes =
+    sizeBytes === Number(size) || !isReadable || listed.isDeleted
+      ? sizeBytes
+      : (await bucket.get(key))?.byteLength
+  if (storedBytes === undefined) return null
+  const object = { ...listed, isWhole: isReadable && storedBytes === Number(size) }
+  if (name !== undefined) return { kind: 'image', object: { ...object, origin, name } }
+  const values = numbers.split('-').map(Number)
+  if (values.length !== fieldNames[kind].length) return null
+  const fields = Object.fromEntries(fieldNames[kind].map((field, position) => [field, values[position]]))
+  const stamp = generation === undefined ? null : { index: getStampIndex(fields), generation }
+  return { kind, id: { origin, cluster }, object: { ...object, ...fields, stamp } }
 }
 
 function createTimeline(

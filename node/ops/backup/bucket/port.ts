@@ -2,8 +2,31 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { isSoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 
-/** An object in a listing. */
-export type ListedObject = { readonly key: string; readonly sizeBytes: number }
+/**
+ * An object in a listing. If the bucket keeps versions, this describes the oldest version of the key. Souk
+ * never uses a key twice, so the oldest version is the one that Souk wrote.
+ */
+export type ListedObject = {
+  readonly key: string
+  readonly sizeBytes: number
+  /** Whether the object was deleted, or overwritten with another size, so that only its version is left. */
+  readonly isDeleted?: boolean | undefined
+  /** The id to pass to `Bucket.get`. It is set only if the key has a later version or a delete marker. */
+  readonly versionId?: string | undefined
+}
+
+/** Ways to make a listing shorter. A server may ignore them, so the caller must filter the result too. */
+export type ListOptions = {
+  /** Skips the keys that sort before this text. Use it only for a folder without subfolders. */
+  readonly after?: string
+  /** Yields each subfolder as one key that ends with a slash, instead of the objects in the subfolder. */
+  readonly isShallow?: boolean
+  /**
+   * Skips deleted objects. Use the result only as a hint: with versioning, SeaweedFS 4.18 leaves out some
+   * objects that exist, and lists some that don't.
+   */
+  readonly skipsDeleted?: boolean
+}
 
 /**
  * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout,
@@ -15,9 +38,9 @@ export interface Bucket {
   readonly url: string
   put(key: string, bytes: Uint8Array): Promise<void>
   /** Returns null if there is no such object. */
-  get(key: string): Promise<Uint8Array | null>
-  /** Yields the objects below `prefix`, in any order. */
-  list(prefix: string): AsyncIterable<ListedObject>
+  get(key: string, versionId?: string): Promise<Uint8Array | null>
+  /** Yields the objects whose keys start with `prefix`, in any order, including the deleted ones. */
+  list(prefix: string, options?: ListOptions): AsyncIterable<ListedObject>
   /** Succeeds if there is no such object. */
   delete(key: string): Promise<void>
 }

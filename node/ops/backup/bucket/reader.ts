@@ -38,13 +38,13 @@ export class BucketReader {
    */
   async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
     let damage = `${this.locate(stem)}-* is missing`
-    for (const { key, isWhole } of copies) {
+    for (const { key, isWhole, versionId } of copies) {
       const encryption = describeEncryption(key)
       if (encryption !== null) {
         damage = `${this.locate(key)} ${encryption}`
         continue
       }
-      const bytes = await this.#bucket.get(key)
+      const bytes = await this.#bucket.get(key, versionId)
       this.checked.add(key)
       if (bytes !== null && matchesKey(key, bytes)) return bytes
       const defect = bytes === null ? 'is missing' : isWhole ? 'fails its checksum' : 'has the wrong size'

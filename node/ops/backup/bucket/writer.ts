@@ -23,13 +23,13 @@ import {
   createEmptyTimeline,
   filterObjects,
   isSigned,
-  listBucket,
   listObjects,
   type Stored,
   type StoredImage,
   type StoredObject,
   type StoredTimeline,
 } from './keys.ts'
+import { listBucket } from './listing.ts'
 import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { concurrentRequestsMax, isRefused } from './port.ts'

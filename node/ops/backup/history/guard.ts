@@ -17,11 +17,11 @@ import {
   formatClusterPrefix,
   formatStem,
   isSigned,
-  listBucket,
   type Stored,
   type StoredTimeline,
   type TimelineId,
 } from '../bucket/keys.ts'
+import { parseListing } from '../bucket/listing.ts'
 import { encodeBlock, encodeObject } from '../bucket/objects.ts'
 import type { Bucket, ListedObject } from '../bucket/port.ts'
 import type { BucketProgress } from '../bucket/progress.ts'
@@ -226,7 +226,7 @@ export class HistoryGuard {
 
   async #parse(objects: Iterable<ListedObject> | AsyncIterable<ListedObject>): Promise<StoredTimeline> {
     const id = this.#findId()!
-    const { timelines } = await listBucket(this.#context.bucket, objects)
+    const { timelines } = await parseListing(this.#context.bucket, objects)
     return timelines.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
   }
 

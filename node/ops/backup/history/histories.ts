@@ -64,9 +64,9 @@ export function selectHistory(
 /** Returns the content of a record, or null if it is gone or damaged. Its writer then replaces it. */
 async function readRecord(
   bucket: Bucket,
-  { key, isWhole }: Stored<'history'>,
+  { key, isWhole, versionId }: Stored<'history'>,
 ): Promise<HistoryRecord | null> {
-  const bytes = isWhole && readSizeBytes(key) <= recordSizeBytesMax ? await bucket.get(key) : null
+  const bytes = isWhole && readSizeBytes(key) <= recordSizeBytesMax ? await bucket.get(key, versionId) : null
   if (bytes === null || !matchesKey(key, bytes)) return null
   try {
     return decodeObject(bytes, recordSchema, recordSizeBytesMax).next().value as HistoryRecord

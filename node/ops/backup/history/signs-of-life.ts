@@ -5,7 +5,8 @@ import type { FormerMember } from '../../../core/cluster/timelines/timelines-tab
 import type { Random } from '../../../util/clock.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
-import { formatFencingPrefix, listBucket, listObjects } from '../bucket/keys.ts'
+import { formatFencingPrefix, listObjects } from '../bucket/keys.ts'
+import { listBucket } from '../bucket/listing.ts'
 import type { Bucket, ListedObject } from '../bucket/port.ts'
 
 /** A live primary replies to a probe within this time. */

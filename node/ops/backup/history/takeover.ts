@@ -5,7 +5,8 @@ import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { seePage } from '../../../util/pages.ts'
 import { putFencingRecord } from '../bucket/fencing.ts'
-import { isSigned, listBucket } from '../bucket/keys.ts'
+import { isSigned } from '../bucket/keys.ts'
+import { listBucket } from '../bucket/listing.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
 /** A shop stops within two checks of its bucket, because its primary may get a successor first. */

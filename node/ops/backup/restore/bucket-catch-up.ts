@@ -9,7 +9,8 @@ import { findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
-import { listBucket, type TimelineId } from '../bucket/keys.ts'
+import type { TimelineId } from '../bucket/keys.ts'
+import { listBucket } from '../bucket/listing.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import { BucketReader, describeTimeline, listClusters, readSegments } from '../bucket/reader.ts'
@@ -69,7 +70,7 @@ export async function compareWithBucket(
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
   const { origin, cluster, appliedIndex, committedIndex, generations } = survivor
-  const listing = await listBucket(bucket)
+  const listing = await listBucket(bucket, { withDeleted: true })
   const records = listRecords(await readFencingRecords(bucket, origin))
   const related = await listHistories(
     bucket,

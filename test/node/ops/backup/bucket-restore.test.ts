@@ -5,7 +5,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import { oldestBackupVersion } from '../../../../node/core/sqlite/format.ts'
-import { createKey, listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { createKey } from '../../../../node/ops/backup/bucket/keys.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
 import {
   decodeObject,
   encodeBlock,

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import type { ShopStores } from '../../../../node/modules.ts'
 import { isDifferentialEnough } from '../../../../node/ops/backup/bucket/backup-plan.ts'
-import { listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import { findText, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'

@@ -3,7 +3,8 @@
 /** What the simulator's snapshots, clones and takeovers (`test/sim/faults/host-copies.ts`) don't check. */
 
 import { expect, test } from 'vitest'
-import { createKey, formatStem, listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import { createKey, formatStem } from '../../../../node/ops/backup/bucket/keys.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
 import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
 import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
 import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'

@@ -13,7 +13,7 @@ import { coreCounters } from '../../node/core/metrics.ts'
 import type { Module } from '../../node/core/module.ts'
 import { application } from '../../node/modules.ts'
 import { extraAddressesMax } from '../../node/ops/alerts/settings.ts'
-import { segmentsMax } from '../../node/ops/backup/bucket/retention.ts'
+import { segmentsMax } from '../../node/ops/backup/bucket/backup-plan.ts'
 import { aliasesMax } from '../../node/ops/certificates/state.ts'
 import { eventsMax } from '../../node/ops/monitoring/event.ts'
 import type { FlagTable } from '../../node/process/flags/command-line.ts'
@@ -189,7 +189,7 @@ function renderLimits(): string {
     'recipients of alerts, besides the owners': count(extraAddressesMax),
     'recent cluster events': count(eventsMax),
     'log that waits for the bucket': `${count(retainedEntriesMax)} entries or ${size(retainedSizeBytesMax)}`,
-    'log segments in the bucket': count(segmentsMax),
+    'log segments after the newest full backup': count(segmentsMax),
     'an uploaded image': size(imageUploadSizeBytesMax),
     'a stored image': size(imageSizeBytesMax),
     collections: count(collectionsMax),

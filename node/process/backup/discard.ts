@@ -1,11 +1,12 @@
 /** `souk backup discard`: deletes the backups of another cluster or history from the bucket. */
 
-import { filterObjects, listObjects, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
+import { type Stored, filterObjects, listObjects, type StoredTimeline } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
+import { deleteSegments } from '../../ops/backup/bucket/log-pruning.ts'
 import { concurrentRequestsMax, isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
 import { BucketReader, selectNamed } from '../../ops/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../../ops/backup/bucket/retention.ts'
-import { formatName, listHistories, type History } from '../../ops/backup/history/histories.ts'
+import { belongsTo, formatName, listHistories, type History } from '../../ops/backup/history/histories.ts'
 import { replayTimeline, type ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
 import { listLostOrders, listUnreplayed } from '../../ops/backup/restore/bucket-restore.ts'
 import type { RestoringStores } from '../../ops/backup/restore/restore.ts'
@@ -97,14 +98,18 @@ export async function discardTimeline(
     )
   const shared = new Set(others.flatMap(listObjects))
   const own = filterObjects(timeline, (object) => !shared.has(object))
-  // Manifests go first, so that an interruption leaves no backup that lacks a part. Records go last, because
-  // they tell the histories apart.
-  for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
-    await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key)).catch(
-      (error: unknown) => {
-        if (!isRefused(error)) throw error
-        throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
-      },
-    )
+  const isOwn = ({ stamp }: Stored<'log'>): boolean =>
+    belongsTo(timeline.generations, stamp) &&
+    !others.some((other) => other.cluster === timeline.cluster && belongsTo(other.generations, stamp))
+  try {
+    await deleteSegments(bucket, timeline, isOwn)
+    // Manifests go before parts, so that an interruption leaves no backup that lacks a part. Records go last,
+    // because they tell the histories apart.
+    for (const objects of [own.full, listObjects({ ...own, full: [], history: [] }), own.history])
+      await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key))
+  } catch (error) {
+    if (!isRefused(error)) throw error
+    throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
+  }
   return [...facts, 'its backups are deleted; the status notices that within ten minutes']
 }

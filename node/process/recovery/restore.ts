@@ -184,7 +184,9 @@ async function restoreBucket(
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
 ): Promise<string[]> {
-  let listing = await listBucket(bucket, { withDeleted: true })
+  // Going back in time, or past a damaged backup, may need a backup that is older than all that exist.
+  const isThorough = choice.toMs !== null || choice.allowIncomplete
+  let listing = await listBucket(bucket, { withDeleted: true, isThorough })
   for (let attempt = 1; ; attempt += 1)
     try {
       const facts = await restoreListed(bucket, listing, choice, ports)
@@ -193,7 +195,7 @@ async function restoreBucket(
     } catch (error) {
       if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
       const before = listing
-      listing = await listBucket(bucket, { withDeleted: true })
+      listing = await listBucket(bucket, { withDeleted: true, isThorough: true })
       if (isDeepStrictEqual(listing, before)) throw error
     }
   return await restoreBucket(bucket, choice, { ...ports, takeover: undefined })

@@ -53,9 +53,11 @@ export const historyMutants: readonly Mutant[] = [
     scenario: after('snapshot, without the bucket'),
     violation: /P29: the last copy of an order was deleted/,
     apply: () =>
-      mutate(retention, 'findExpired', (find, input) =>
-        find(input).union(new Set([...input.foreign!.log, ...input.foreign!.full])),
-      ),
+      mutate(retention, 'findExpired', (find, input) => {
+        const expired = find(input)
+        for (const object of [...input.foreign!.log, ...input.foreign!.full]) expired.objects.add(object)
+        return expired
+      }),
   },
   {
     name: 'an idle primary gives no sign of life',

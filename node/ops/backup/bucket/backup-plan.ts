@@ -8,6 +8,11 @@ import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } fr
 const defaultReplayShareMax = 0.2
 /** Estimates of what a restore spends on changes, in the bytes of a full backup that take as long. */
 const costs = { object: 32 * 1024, logByte: 8, cartByte: 2 }
+/**
+ * The most segments after the newest full backup, which bounds the writer's listing. A shop that never rests
+ * writes 43,200 a day.
+ */
+export const segmentsMax = 50_000
 /** With this many before the 43,200 of the busiest day, all of that day stays within `segmentsMax`. */
 const segmentsPerFullMax = 5_000
 

@@ -1,6 +1,6 @@
 /**
  * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores
- * must know to choose objects, so one listing suffices.
+ * must know to choose objects, so they download only the objects that they use.
  *
  *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-gGENERATION-SIZE-NONCE-CHECKSUM_SIGNATURE
  *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM_SIGNATURE
@@ -63,10 +63,13 @@ export type TimelineId = { readonly origin: ClusterId; readonly cluster: Cluster
 /** A timeline, and for a writer the generations with which it stamps its objects. */
 export type WriterId = TimelineId & { readonly writtenBy?: Generations }
 /** The objects of one timeline, each kind in log order. */
-export type StoredTimeline = TimelineId & { readonly [K in Kind]: Stored<K>[] }
+export type StoredTimeline = TimelineId & { readonly [K in Kind]: Stored<K>[] } & {
+  /** `log` has every segment with an entry after this index, and may lack the earlier segments. */
+  readonly listedAfter: LogIndex
+}
 /** An image of the shop `origin`, which all its timelines share. */
 export type StoredImage = StoredObject & { readonly origin: ClusterId; readonly name: ImageName }
-/** Everything that Souk has in a bucket. */
+/** The objects that a listing has found in a bucket. */
 export type Listing = {
   readonly timelines: readonly StoredTimeline[]
   readonly images: readonly StoredImage[]
@@ -118,8 +121,8 @@ export function formatClusterPrefix({ origin, cluster }: TimelineId): string {
   return `${root}${origin}/${cluster}/`
 }
 
-/** Returns the start of an image's key. */
-export function formatImageStem(origin: ClusterId, name: ImageName): string {
+/** Returns the start of an image's key, or without `name` the folder of the shop's images. */
+export function formatImageStem(origin: ClusterId, name = ''): string {
   return `${root}${origin}/images/${name}`
 }
 
@@ -192,10 +195,8 @@ export function matchesKey(key: string, bytes: Uint8Array): boolean {
   return unsigned.endsWith(computeChecksum(unsigned.slice(0, -checksumLength), bytes))
 }
 
-/** The result of `parseObject`. */
-type ParsedObject =
-  | { readonly kind: 'image'; readonly object: StoredImage }
-  | { readonly kind: Kind; readonly id: TimelineId; readonly object: StampedObject }
+/** An image, or an object of the timeline `id` with the fields of its `kind`. */
+type ParsedObject = { readonly kind?: Kind; readonly id: TimelineId; readonly object: StoredObject }
 
 /**
  * Reads the fields in the key of a listed object. Returns null if the object is not Souk's, or is still being
@@ -226,19 +227,25 @@ export async function parseObject(
       : (await bucket.get(key))?.byteLength
   if (storedBytes === undefined) return null
   const object = { ...listed, isWhole: isReadable && storedBytes === Number(size) }
-  if (name !== undefined) return { kind: 'image', object: { ...object, origin, name } }
+  const id = { origin, cluster }
+  if (name !== undefined) return { id, object: { ...object, origin, name } as StoredImage }
   const values = numbers.split('-').map(Number)
   if (values.length !== fieldNames[kind].length) return null
   const fields = Object.fromEntries(fieldNames[kind].map((field, position) => [field, values[position]]))
   const stamp = generation === undefined ? null : { index: getStampIndex(fields), generation }
-  return { kind, id: { origin, cluster }, object: { ...object, ...fields, stamp } }
+  return { kind, id, object: { ...object, ...fields, stamp } as StampedObject }
 }
 
 function createTimeline(
-  { origin, cluster }: TimelineId,
+  { origin, cluster, listedAfter = 0 }: TimelineId & Partial<StoredTimeline>,
   list: (kind: Kind) => StampedObject[],
 ): StoredTimeline {
-  return { origin, cluster, ...Object.fromEntries(kinds.map((kind) => [kind, list(kind)])) } as StoredTimeline
+  return {
+    origin,
+    cluster,
+    listedAfter,
+    ...Object.fromEntries(kinds.map((kind) => [kind, list(kind)])),
+  } as StoredTimeline
 }
 
 /** Returns a timeline without objects. */

@@ -1,19 +1,71 @@
-/** Finds objects in a bucket. The node and all commands read the bucket through this module. */
+/**
+ * Finds objects in a bucket. The node and all commands read the bucket through this module, so they see the
+ * same objects.
+ *
+ * A busy shop writes 43,200 segments a day. They stay in the bucket if the key can't delete, and with
+ * versioning they stay in the listing even after their deletion. So nothing here lists the whole log. A key
+ * begins with a log index, which lets a listing start at the backup that it needs.
+ */
 
-import type { LogIndex } from '../../../util/ids.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
+import type { ClusterId, LogIndex } from '../../../util/ids.ts'
+import { belongsTo, splitHistories, type History } from '../history/histories.ts'
 import {
   createEmptyTimeline,
+  filterObjects,
   formatFolder,
+  formatImageStem,
   formatIndex,
+  listObjects,
   mapObjects,
   parseObject,
   root,
+  type Kind,
   type Listing,
+  type Stored,
   type StoredImage,
+  type StoredObject,
   type StoredTimeline,
   type TimelineId,
 } from './keys.ts'
-import type { Bucket, ListedObject } from './port.ts'
+import { concurrentRequestsMax, type Bucket, type ListedObject } from './port.ts'
+import { findReach } from './retention.ts'
+
+/** Stands for the end of the log. It is the highest index whose successor still fits into a key. */
+const endIndex = 10 ** 15 - 2
+/** Fewer objects than this fit into one page of a listing, even if each has a delete marker. */
+const objectsPerPage = 500
+/**
+ * How many segments before an index are listed at least. Two writers may upload overlapping segments, so the
+ * segment that reaches furthest is not always the one that begins last.
+ */
+const earlierSegmentsMin = 20
+/** The longest step back from an index. A segment has at most 4 MiB, which is fewer entries than this. */
+const stepMax = 8 ** 5
+
+/** What `listBucket` looks for. */
+export type ListingScope = {
+  /** Whether to include the objects that were deleted, as far as the bucket has kept their versions. */
+  readonly withDeleted?: boolean
+  /**
+   * Whether to look for deleted backups that are older than every backup that still exists. This takes longer
+   * the more backups retention has deleted, so only a restore that needs an old backup asks for it.
+   */
+  readonly isThorough?: boolean
+}
+
+/** Returns the first items of a listing, without requesting its other pages. */
+export async function take<Item>(items: AsyncIterable<Item>, count: number): Promise<Item[]> {
+  const taken: Item[] = []
+  for await (const item of items) if (taken.push(item) === count) break
+  return taken
+}
+
+/** Returns objects in log order, without duplicates. */
+function sortByKey<Item extends Pick<StoredObject, 'key'>>(objects: readonly Item[]): Item[] {
+  const distinct = new Map(objects.map((object) => [object.key, object]))
+  return [...distinct.values()].sort((one, other) => (one.key < other.key ? -1 : 1))
+}
 
 /**
  * Sorts listed objects into timelines and images. Objects with other keys are not Souk's, and are ignored.
@@ -28,40 +80,151 @@ export async function parseListing(
   for await (const listed of objects) {
     const parsed = await parseObject(bucket, listed)
     if (parsed === null) continue
-    if (parsed.kind === 'image') images.push(parsed.object)
-    else {
-      const { id, kind, object } = parsed
-      timelines
-        .getOrInsertComputed(id.origin + id.cluster, () => createEmptyTimeline(id))
-        [kind].push(object as never)
-    }
+    const { id, kind, object } = parsed
+    const list = kind
+      ? timelines.getOrInsertComputed(id.origin + id.cluster, () => createEmptyTimeline(id))[kind]
+      : images
+    list.push(object as never)
   }
-  const sort = (timeline: StoredTimeline): StoredTimeline =>
-    mapObjects(timeline, (list) =>
-      [...new Map(list.map((one) => [one.key, one])).values()].sort((one, other) =>
-        one.key < other.key ? -1 : 1,
-      ),
-    )
-  return { timelines: [...timelines.values()].map(sort), images }
+  return { timelines: [...timelines.values()].map((timeline) => mapObjects(timeline, sortByKey)), images }
+}
+
+async function parseTimeline(
+  bucket: Bucket,
+  id: TimelineId,
+  lists: ListedObject[][],
+): Promise<StoredTimeline> {
+  return (await parseListing(bucket, lists.flat())).timelines[0] ?? createEmptyTimeline(id)
+}
+
+/** A part of a timeline's log: the segments that begin at an index from `from` through `through`. */
+type Range = {
+  readonly from: LogIndex
+  /** The default is the end of the log. */
+  readonly through?: LogIndex | undefined
+  /** Selects segments while they are listed, so that the others take no memory. */
+  readonly isWanted?: (segment: Stored<'log'>) => boolean
 }
 
 /**
- * Lists the bucket. Deleted objects are left out, unless `withDeleted` is set.
+ * Yields the segments of a range in any order, including the deleted ones.
  * @throws `storage-failed`
  */
-export async function listBucket(bucket: Bucket, { withDeleted = false } = {}): Promise<Listing> {
-  const objects = await Array.fromAsync(bucket.list(root))
-  return await parseListing(
-    bucket,
-    objects.filter(({ isDeleted }) => withDeleted || !isDeleted),
-  )
+export async function* listSegments(
+  bucket: Bucket,
+  id: TimelineId,
+  { from, through = endIndex, isWanted = () => true }: Range,
+): AsyncGenerator<Stored<'log'>> {
+  const [after, before] = [from, through + 1].map((index) => formatFolder(id, 'log') + formatIndex(index))
+  // S3 has no parameter for the end of a listing, and some servers ignore `after`. But every server lists by
+  // a prefix, and two prefixes cover any range: 1,950 through 2,049 is within 19xx and 20xx.
+  const { length } = String(through - from)
+  for (const prefix of new Set([after!.slice(0, -length), before!.slice(0, -length)]))
+    for await (const listed of bucket.list(prefix, { after: after! })) {
+      const parsed = listed.key > after! && listed.key < before! ? await parseObject(bucket, listed) : null
+      const segment = parsed?.object as Stored<'log'> | undefined
+      if (segment && isWanted(segment)) yield segment
+    }
 }
 
-/** Returns the first objects of a listing, without requesting its other pages. */
-async function take(objects: AsyncIterable<ListedObject>, count: number): Promise<ListedObject[]> {
-  const taken: ListedObject[] = []
-  for await (const object of objects) if (taken.push(object) === count) break
-  return taken
+/** Returns the segments of a range in log order, with the earlier segments that may reach into the range. */
+async function listLog(bucket: Bucket, id: TimelineId, range: Range): Promise<Stored<'log'>[]> {
+  const start = { index: range.from - 1, atMs: 0 }
+  let log = sortByKey(await Array.fromAsync(listSegments(bucket, id, range)))
+  const countMin = log.length + earlierSegmentsMin
+  // A listing can't go backward, so this lists ever longer ranges before the start.
+  for (let through = start.index, step = 1; through > 0 && step <= stepMax; through -= step, step *= 8) {
+    if (log.length >= countMin && findReach({ log }, start).index >= log.at(-1)!.from) break
+    const earlier = listSegments(bucket, id, { ...range, from: Math.max(1, through - step + 1), through })
+    // Writers never upload this many segments for so few entries, so the limit only cuts off planted keys.
+    log = sortByKey(log.concat(await take(earlier, objectsPerPage + 2 * step)))
+  }
+  return log
+}
+
+/**
+ * Returns a history with the segments that continue its log after `index`, including the deleted ones. It
+ * sends no request if the history has these segments already, as it does for its cluster's newest backup.
+ * @throws `storage-failed`
+ */
+export async function extendLog<One extends StoredTimeline & Partial<Pick<History, 'generations'>>>(
+  bucket: Bucket,
+  history: One,
+  index: LogIndex,
+  { through, isWanted = () => true }: Omit<Range, 'from'> = {},
+): Promise<One> {
+  if (index >= history.listedAfter) return history
+  const log = await listLog(bucket, history, {
+    from: index + 1,
+    through,
+    isWanted: (segment) => belongsTo(history.generations ?? [], segment.stamp) && isWanted(segment),
+  })
+  return { ...history, log: sortByKey(log.concat(history.log)) }
+}
+
+/** Lists a folder other than that of the log. A long listing starts at the oldest object that still exists. */
+async function listFolder(bucket: Bucket, folder: string, { isThorough }: ListingScope) {
+  const page = await take(bucket.list(folder), isThorough ? Infinity : objectsPerPage)
+  if (isThorough || page.length < objectsPerPage) return page
+  const [oldest] = sortByKey(await Array.fromAsync(bucket.list(folder, { skipsDeleted: true })))
+  const after = oldest?.key.split('-')[0] ?? folder
+  return await Array.fromAsync(bucket.list(folder, { after }))
+}
+
+async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope): Promise<StoredTimeline> {
+  const list = (kind: Kind) => listFolder(bucket, formatFolder(id, kind), scope)
+  const isWanted = ({ isDeleted }: StoredObject): boolean => scope.withDeleted || !isDeleted
+  // A writer uploads a manifest or a segment after the objects that it needs. Listing in the opposite order
+  // finds those objects too, even while the shop runs.
+  const { full } = await parseTimeline(bucket, id, [await list('full')])
+  const listedAfter = full.at(-1)?.index ?? 0
+  const log = await listLog(bucket, id, { from: listedAfter + 1 })
+  const others = await Promise.all((['part', 'carts', 'erased', 'history'] as const).map(list))
+  const timeline = filterObjects(
+    { ...(await parseTimeline(bucket, id, others)), full, log, listedAfter },
+    isWanted,
+  )
+  // A second history can only branch off where a generation begins, and its segments there may be the only
+  // sign of it. Branches before the oldest backup don't count, because retention keeps a branch's backup.
+  const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
+  const starts = (await splitHistories(bucket, timeline))
+    .flatMap(({ generations }) => generations.map(({ index }) => index))
+    .filter((index) => index > oldestIndex && index <= listedAfter)
+  const branches = await mapConcurrently(new Set(starts), concurrentRequestsMax, async (index) => {
+    const segments = await listLog(bucket, id, { from: index, through: index })
+    return segments.filter((segment) => segment.through >= index && isWanted(segment))
+  })
+  return { ...timeline, log: sortByKey(timeline.log.concat(...branches)) }
+}
+
+/** Returns the names of the subfolders that are named after a cluster. */
+async function listClusterIds(bucket: Bucket, folder: string): Promise<Set<ClusterId>> {
+  const ids = new Set<ClusterId>()
+  for await (const { key } of bucket.list(folder, { isShallow: true }))
+    if (/^[0-9a-f]{32}\//.test(key.slice(folder.length)))
+      ids.add(key.slice(folder.length).split('/')[0] as ClusterId)
+  return ids
+}
+
+/**
+ * Lists the timelines and images in a bucket. Of a timeline's log, it lists only the segments since the
+ * newest full backup, and those that show a second history. `extendLog` lists more.
+ * @throws `storage-failed`
+ */
+export async function listBucket(bucket: Bucket, scope: ListingScope = {}): Promise<Listing> {
+  const timelines: StoredTimeline[] = []
+  const images: ListedObject[] = []
+  for (const origin of await listClusterIds(bucket, root)) {
+    const clusters = await listClusterIds(bucket, `${root}${origin}/`)
+    const list = (cluster: ClusterId) => listTimeline(bucket, { origin, cluster }, scope)
+    timelines.push(...(await mapConcurrently(clusters, concurrentRequestsMax, list)))
+    for await (const image of bucket.list(formatImageStem(origin)))
+      if (scope.withDeleted || !image.isDeleted) images.push(image)
+  }
+  return {
+    ...(await parseListing(bucket, images)),
+    timelines: timelines.filter((timeline) => listObjects(timeline).length > 0),
+  }
 }
 
 /**
@@ -87,5 +250,5 @@ export async function listChangesAfter(
     take(bucket.list(log, { after: next }), 100),
     ...blocks.values().map((block) => take(bucket.list(block, { after }), 2_000)),
   ])
-  return (await parseListing(bucket, lists.flat())).timelines[0] ?? createEmptyTimeline(id)
+  return await parseTimeline(bucket, id, lists)
 }

@@ -4,6 +4,7 @@ import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { chooseHistory, formatName, type History } from '../history/histories.ts'
 import {
+  listObjects,
   describeEncryption,
   matchesKey,
   type Stored,
@@ -19,17 +20,19 @@ const readAhead = 8
 
 /** Downloads objects for a restore, and checks every byte. */
 export class BucketReader {
-  readonly #bucket: Bucket
+  readonly bucket: Bucket
   /** The keys that were downloaded. */
   readonly checked = new Set<string>()
+  /** How many of the downloaded objects had been deleted or overwritten. */
+  deletedCount = 0
 
   constructor(bucket: Bucket) {
-    this.#bucket = bucket
+    this.bucket = bucket
   }
 
   /** Returns the URL of a key, for messages. */
   locate(key: string): string {
-    return `${this.#bucket.url}/${key}`
+    return `${this.bucket.url}/${key}`
   }
 
   /**
@@ -38,13 +41,14 @@ export class BucketReader {
    */
   async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
     let damage = `${this.locate(stem)}-* is missing`
-    for (const { key, isWhole, versionId } of copies) {
+    for (const { key, isWhole, isDeleted, versionId } of copies) {
       const encryption = describeEncryption(key)
       if (encryption !== null) {
         damage = `${this.locate(key)} ${encryption}`
         continue
       }
-      const bytes = await this.#bucket.get(key, versionId)
+      const bytes = await this.bucket.get(key, versionId)
+      if (isDeleted && !this.checked.has(key)) this.deletedCount += 1
       this.checked.add(key)
       if (bytes !== null && matchesKey(key, bytes)) return bytes
       const defect = bytes === null ? 'is missing' : isWhole ? 'fails its checksum' : 'has the wrong size'
@@ -67,17 +71,57 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
   }
 }
 
-type DatedTimeline = History & ReturnType<typeof findSpan>
+/** A history with the times of its backups. It `isDeleted` if it has only deleted objects to itself. */
+type DatedTimeline = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
+
+/** Returns whether a cluster has taken over from another, which has not written since. */
+function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly FencingRecord[]): boolean {
+  return (
+    other.endMs <= one.endMs &&
+    records.some((record) => record.cluster === one.cluster && record.replaces.includes(other.cluster))
+  )
+}
+
+/**
+ * Returns `all` histories that have a backup, oldest first, and those that were not given up (`kept`).
+ *
+ * A bucket with versioning still lists a history that was discarded, or a trial shop from before the bucket
+ * was emptied. Such a history is given up: it is deleted, and competes with one that exists. A deleted history
+ * without such a competitor is kept, because a thief may have deleted it.
+ */
+export function dateHistories(histories: readonly History[], records: readonly FencingRecord[]) {
+  const all = histories
+    .map((one): DatedTimeline => {
+      const shared = new Set(histories.flatMap((other) => (other === one ? [] : listObjects(other))))
+      const isDeleted = listObjects(one).every((object) => object.isDeleted || shared.has(object))
+      return { ...one, ...findSpan(one), isDeleted }
+    })
+    .filter(({ startMs }) => Number.isFinite(startMs))
+    .sort((one, other) => one.startMs - other.startMs)
+  const yieldsTo = (deleted: DatedTimeline, other: DatedTimeline): boolean => {
+    const isEarlier = deleted.endMs < other.startMs
+    if (deleted.origin !== other.origin) return isEarlier || !other.isDeleted
+    return (
+      !other.isDeleted &&
+      (deleted.cluster === other.cluster || !(isEarlier || hasReplaced(deleted, other, records)))
+    )
+  }
+  return { all, kept: all.filter((one) => !one.isDeleted || !all.some((other) => yieldsTo(one, other))) }
+}
 
 /**
  * Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it.
  */
-export function describeTimeline(timeline: History, records: readonly FencingRecord[]): string {
+export function describeTimeline(
+  timeline: History & Partial<DatedTimeline>,
+  records: readonly FencingRecord[],
+): string {
   const { startMs, endMs } = findSpan(timeline)
   const successor = records.find(({ replaces }) => replaces.includes(timeline.cluster))
   return (
     `${formatName(timeline)}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
-    (successor === undefined ? '' : `, replaced by cluster ${successor.cluster}`)
+    (successor === undefined ? '' : `, replaced by cluster ${successor.cluster}`) +
+    (timeline.isDeleted ? ', deleted' : '')
   )
 }
 
@@ -109,21 +153,17 @@ export function chooseTimeline(
   records: readonly FencingRecord[],
   { url, cluster, toMs }: { readonly url: string; readonly cluster: string | null; readonly toMs: number },
 ) {
-  const all = timelines
-    .map((timeline): DatedTimeline => ({ ...timeline, ...findSpan(timeline) }))
-    .filter(({ startMs }) => Number.isFinite(startMs))
-    .sort((one, other) => one.startMs - other.startMs)
+  const { all, kept } = dateHistories(timelines, records)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
   const choices = all.map((timeline) => `\n  ${describeTimeline(timeline, records)}`).join('')
-  const named = selectNamed(all, cluster)
+  // A history that was given up can still be restored by its name.
+  const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
   const head = named.at(-1)
   if (head === undefined)
     throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
   const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
   const hasStopped = (other: DatedTimeline): boolean =>
-    other.endMs <= target.startMs ||
-    (other.endMs <= target.endMs &&
-      records.some((record) => record.cluster === target.cluster && record.replaces.includes(other.cluster)))
+    other.endMs <= target.startMs || hasReplaced(target, other, records)
   const isRival = (other: DatedTimeline): boolean =>
     other.origin !== target.origin ||
     other.cluster === target.cluster ||
@@ -133,5 +173,5 @@ export function chooseTimeline(
       'conflict',
       `several clusters have written to ${url} side by side; choose one with --cluster ID:${choices}`,
     )
-  return { target, head, others: all.filter((timeline) => timeline !== target) }
+  return { target, head, kept, others: all.filter((timeline) => timeline !== target) }
 }

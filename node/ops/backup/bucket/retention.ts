@@ -17,11 +17,6 @@ import {
 import type { BucketSettings } from './port.ts'
 
 /**
- * The most segments that are kept, which bounds the writer's listing. A shop that never rests writes 43,200 a
- * day.
- */
-export const segmentsMax = 50_000
-/**
  * How long the upload of a full backup may take. Parts without a manifest are deleted after twice this time.
  */
 export const uploadMsMax = dayMs / 2
@@ -43,7 +38,7 @@ export function listCompleteBackups({ full, part }: StoredTimeline): Stored<'ful
 }
 
 /** Returns how far the segments continue a full backup without a gap. */
-export function findReach({ log }: StoredTimeline, backup: Position): Position {
+export function findReach({ log }: Pick<StoredTimeline, 'log'>, backup: Position): Position {
   let { index, atMs } = backup
   for (const segment of log) {
     if (!segment.isWhole || segment.from > index + 1 || segment.through <= index) continue
@@ -114,8 +109,17 @@ type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly nowMs: number
 }
 
+/** What retention deletes. */
+export type Expired = {
+  readonly objects: Set<StoredObject>
+  /** The shop's segments that end at or before this index have expired, unless another history needs them. */
+  readonly logThrough: LogIndex
+  /** The timelines whose whole log has expired. `objects` has their other objects. */
+  readonly replaced: readonly StoredTimeline[]
+}
+
 /**
- * Returns the objects to delete. They never include the newest complete backup or the log after it, however
+ * Returns what to delete. That never includes the newest complete backup or the log after it, however
  * stale the listing, nor an abandoned timeline.
  */
 export function findExpired({
@@ -129,10 +133,10 @@ export function findExpired({
   keepDays,
   everyMs,
   directory,
-}: RetentionInput): Set<StoredObject> {
+}: RetentionInput): Expired {
   const complete = listCompleteBackups(own)
   const newest = complete.at(-1)
-  if (newest === undefined) return new Set()
+  if (newest === undefined) return { objects: new Set(), logThrough: 0, replaced: [] }
   const isOld = (atMs: number): boolean => nowMs - atMs >= keep * everyMs
   // A quiet shop takes few backups, so counting them would keep erased data for an unbounded time.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
@@ -172,18 +176,19 @@ export function findExpired({
         (!uploads.has(upload) && index <= newest.index && nowMs - atMs > 2 * uploadMsMax),
     ),
     ...findExpiredLists(own, recent, kept, newest),
-    ...own.log.filter(
-      ({ through }, position) => through <= (own.log.length - position > segmentsMax ? newest : oldest).index,
-    ),
     ...own.erased.filter(({ through }) => isAlone && through <= erasedThrough),
-    ...replaced.flatMap(listObjects),
+    ...replaced.flatMap((other) => listObjects({ ...other, log: [] })),
     ...own.history.filter(
       ({ index }) => index < (own.history.findLast(({ isWhole }) => isWhole)?.index ?? 0),
     ),
     ...(own.history.some(({ isWhole }) => isWhole) ? own.history.filter(({ isWhole }) => !isWhole) : []),
     ...(isEmpty && isOld(foreignEndMs) ? listObjects(foreign) : []),
   ]
-  return new Set(expired.filter(({ key }) => !needed.has(key)))
+  return {
+    objects: new Set(expired.filter(({ key }) => !needed.has(key))),
+    logThrough: oldest.index,
+    replaced,
+  }
 }
 
 /**

@@ -5,6 +5,7 @@ import { dayMs } from '../../../util/durations.ts'
 import { SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import {
+  belongsTo,
   nameByGeneration,
   hasOwnChanges,
   isSideHistory,
@@ -13,7 +14,7 @@ import {
   selectHistory,
   type History,
 } from '../history/histories.ts'
-import { findCartList, isDifferentialEnough } from './backup-plan.ts'
+import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadDifferential } from './differential.ts'
 import { uploadFullBackup } from './full-backup.ts'
@@ -29,18 +30,12 @@ import {
   type StoredObject,
   type StoredTimeline,
 } from './keys.ts'
-import { listBucket } from './listing.ts'
+import { extendLog, listBucket } from './listing.ts'
+import { deleteSegments } from './log-pruning.ts'
 import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { concurrentRequestsMax, isRefused } from './port.ts'
-import {
-  findExpired,
-  findExpiredImages,
-  findReach,
-  isAbandoned,
-  listCompleteBackups,
-  segmentsMax,
-} from './retention.ts'
+import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups } from './retention.ts'
 import type { Task } from './tasks.ts'
 import { BucketVerifier } from './verifier.ts'
 
@@ -266,7 +261,12 @@ export class BucketWriter {
     const otherHistories = await listHistories(bucket, others)
     await backups.catchUp()
     const generations = stores.shop.generations()
-    const own = selectHistory(whole, generations)
+    const selected = { ...selectHistory(whole, generations), generations }
+    // The listing of the log starts at the cluster's newest backup, which may be another history's.
+    const own = await extendLog(bucket, selected, selected.full.at(-1)?.index ?? Infinity, {
+      through: raftDriver.appliedIndex + 1,
+      isWanted: ({ isDeleted }) => !isDeleted,
+    })
     // Only a snapshot with the memory of a running process continues within a generation.
     const last = own.log.at(-1)
     const [entry] = last === undefined ? [] : stores.log.entries(last.through, last.through, 0)
@@ -284,7 +284,7 @@ export class BucketWriter {
       ...histories.filter((one) => hasOwnChanges(one, generations)).map(nameByGeneration),
       ...otherHistories.filter((one) => isAbandoned(one, replaces) || isSideHistory(one, generations)),
     ]
-    const ownObjects = new Set(listObjects(own))
+    const ownObjects = new Set(listObjects(selected))
     const foreign = filterObjects(whole, (object) => !ownObjects.has(object))
     return { own, others, abandoned, foreign, images: ownImages }
   }
@@ -324,7 +324,11 @@ export class BucketWriter {
     if (listing === null) return
     const { own, others, abandoned, foreign, images } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
-    const expired = findExpired({
+    const {
+      objects: expired,
+      logThrough,
+      replaced,
+    } = findExpired({
       own,
       others,
       abandoned,
@@ -340,10 +344,16 @@ export class BucketWriter {
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',
     )
-    const unused = await this.#images.findUnused(old, kept)
-    const expiredImages = await findExpiredImages(images, unused, new TimeSlice(clock))
-    // Manifests go first, so that an interruption leaves no backup that lacks a part.
+    const isUnwanted = ({ stamp }: Stored<'log'>): boolean =>
+      belongsTo(stores.shop.generations(), stamp) &&
+      !abandoned.some(({ cluster, generations }) => cluster === own.cluster && belongsTo(generations, stamp))
     try {
+      // Segments go before their timeline's manifests, which tell the next listing that work is left.
+      for (const timeline of replaced) await deleteSegments(bucket, timeline, () => true)
+      await deleteSegments(bucket, own, isUnwanted, logThrough)
+      const unused = await this.#images.findUnused(old, kept)
+      const expiredImages = await findExpiredImages(images, unused, new TimeSlice(clock))
+      // Manifests go before parts, so that an interruption leaves no backup that lacks a part.
       for (const objects of [old, expiredImages, expired])
         await mapConcurrently<StoredObject, void>(objects, concurrentRequestsMax, ({ key }) =>
           bucket.delete(key),

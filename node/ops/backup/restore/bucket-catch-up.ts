@@ -10,10 +10,16 @@ import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import type { TimelineId } from '../bucket/keys.ts'
-import { listBucket } from '../bucket/listing.ts'
+import { extendLog, listBucket } from '../bucket/listing.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
-import { BucketReader, describeTimeline, listClusters, readSegments } from '../bucket/reader.ts'
+import {
+  dateHistories,
+  BucketReader,
+  describeTimeline,
+  listClusters,
+  readSegments,
+} from '../bucket/reader.ts'
 import { findReach, isAbandoned } from '../bucket/retention.ts'
 import { appendCommitted } from '../history/catch-up.ts'
 import { chooseHistory, hasOwnChanges, listHistories, stops, type History } from '../history/histories.ts'
@@ -72,15 +78,17 @@ export async function compareWithBucket(
   const { origin, cluster, appliedIndex, committedIndex, generations } = survivor
   const listing = await listBucket(bucket, { withDeleted: true })
   const records = listRecords(await readFencingRecords(bucket, origin))
-  const related = await listHistories(
+  const histories = await listHistories(
     bucket,
     listing.timelines.filter((timeline) => timeline.origin === origin),
   )
+  const related = dateHistories(histories, records).kept
   const continues = (one: History): boolean =>
     one.cluster === cluster && appliedIndex <= findForkIndex(generations, one.generations)
-  const own = chooseHistory(related.filter(continues)) ?? undefined
+  const chosen = chooseHistory(related.filter(continues)) ?? undefined
+  const own = chosen && (await extendLog(bucket, chosen, appliedIndex))
   const isLacked = (one: History): boolean => {
-    if (one.cluster !== cluster || one === own) return isAbandoned(one, covered)
+    if (one.cluster !== cluster || one === chosen) return isAbandoned(one, covered)
     return hasOwnChanges(one, own?.generations ?? generations) && !(own !== undefined && stops(own, one))
   }
   const reachIndex =
@@ -109,7 +117,7 @@ export async function compareWithBucket(
   }
   return {
     reachIndex,
-    clusters: listClusters(related, records),
+    clusters: listClusters(histories, records),
     lacks: related.filter(isLacked).map((timeline) => describeTimeline(timeline, records)),
     async catchUp(log, images) {
       const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))

@@ -10,6 +10,7 @@ import type { LogIndex } from '../../../util/ids.ts'
 import { findImageNames, imageNameSchema, type ImageName } from '../../../util/image.ts'
 import { Metrics } from '../../../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from '../bucket/keys.ts'
+import { extendLog } from '../bucket/listing.ts'
 import { readEntryTimeMs } from '../bucket/log-shipper.ts'
 import { decodeObject, describeOldSegment } from '../bucket/objects.ts'
 import { readSegments, type BucketReader } from '../bucket/reader.ts'
@@ -113,8 +114,12 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
 
 /** Replays the segments, which may overlap, up to `toMs` or the first gap. */
 async function replayLog(stores: RestoringStores, replay: Replay): Promise<void> {
-  const { reader, timeline, toMs, onDamage } = replay
+  const { reader, toMs, onDamage } = replay
   const { shop } = stores
+  const base = shop.applied().index
+  // The replay ends before the first backup that has a later change than `toMs`.
+  const later = replay.timeline.full.find(({ index, changedAtMs }) => index > base && changedAtMs > toMs)
+  const timeline = await extendLog(reader.bucket, replay.timeline, base, { through: later?.index })
   const nextIndex = (): number => shop.applied().index + 1
   const damaged: { through: number; damage: string }[] = []
   const segments = timeline.log.filter(({ through }) => through >= nextIndex())

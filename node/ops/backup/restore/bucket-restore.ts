@@ -13,6 +13,7 @@ import { tryParseJson } from '../../../util/json.ts'
 import { seePage } from '../../../util/pages.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import {
+  filterObjects,
   describeEncryption,
   formatImageStem,
   formatStem,
@@ -22,6 +23,8 @@ import {
   type StoredObject,
   type StoredTimeline,
 } from '../bucket/keys.ts'
+import { extendLog } from '../bucket/listing.ts'
+import { findLogStart } from '../bucket/log-pruning.ts'
 import { decodeObject, erasureSchema, readErasures, type Erasure } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import {
@@ -98,9 +101,10 @@ export function listLostOrders(head: RestoringStores, { shop }: RestoringStores)
  */
 export async function listUnreplayed(
   reader: BucketReader,
-  { log }: StoredTimeline,
+  timeline: StoredTimeline,
   index: LogIndex,
 ): Promise<string[]> {
+  const { log } = await extendLog(reader.bucket, timeline, index)
   const lines = new Map<string, string>()
   for await (const { entries } of readSegments(
     reader,
@@ -193,6 +197,10 @@ class Restore {
         ...summarize(stores, backup.summary),
         images: await this.#restoreImages(timeline, stores, images, absentImages),
       }
+      if (reader.deletedCount > 0)
+        this.#notes.push(
+          `objects that were deleted or overwritten, and were read from old versions: ${reader.deletedCount}`,
+        )
       if (checksAll) await this.#checkOlder(timeline)
       // Going back gives up the orders that it lists, and with them what their cluster had given up.
       const givenUp = head && {
@@ -288,12 +296,17 @@ class Restore {
     listed: readonly ImageName[],
     absent: ReadonlySet<ImageName>,
   ): Promise<number> {
-    const copies = Map.groupBy(
+    const { existing = [], deleted = [] } = Object.groupBy(
       this.#listing.images.filter((image) => image.origin === origin),
-      ({ name }) => name,
+      ({ isDeleted }) => (isDeleted ? 'deleted' : 'existing'),
     )
+    const copies = Map.groupBy([...existing, ...deleted], ({ name }) => name)
     const used = listUsedImages(stores)
-    const names = new Set([...listed, ...copies.keys(), ...used.difference(absent)])
+    const names = new Set([
+      ...listed,
+      ...existing.map(({ name }) => name),
+      ...[...used].filter((name) => copies.has(name) || !absent.has(name)),
+    ])
     const { size } = used.difference(names)
     if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
     const listedNames = new Set(listed)
@@ -314,7 +327,14 @@ class Restore {
   /** Checks what only a restore to an earlier time reads. */
   async #checkOlder(timeline: StoredTimeline): Promise<void> {
     const reader = this.#reader
-    const related = this.#listing.timelines.filter(({ origin }) => origin === timeline.origin)
+    const related: StoredTimeline[] = []
+    for (const one of this.#listing.timelines) {
+      if (one.origin !== timeline.origin) continue
+      const start = await findLogStart(reader.bucket, one, one.listedAfter)
+      const extended = await extendLog(reader.bucket, one, start)
+      // Retention deletes most objects in time, so only those that exist are checked.
+      related.push({ ...filterObjects(extended, ({ isDeleted }) => !isDeleted), part: one.part })
+    }
     const refuse = (damage: string): never => {
       throw new SoukError(
         'invalid-request',
@@ -323,7 +343,8 @@ class Restore {
       )
     }
     // What was written before encryption began waits only for its deletion.
-    const isReadable = ({ key }: StoredObject): boolean => describeEncryption(key) === null
+    const isReadable = ({ key, isDeleted }: StoredObject): boolean =>
+      !isDeleted && describeEncryption(key) === null
     await mapConcurrently(
       related.flatMap(listObjects).filter(isReadable),
       concurrentRequestsMax,
@@ -354,7 +375,7 @@ class Restore {
     }
     this.#notes.push(
       `objects checked: ${reader.checked.size}; ` +
-        `the backups go back to ${formatInstant(timeline.full[0]!.changedAtMs)}`,
+        `the backups go back to ${formatInstant((timeline.full.find(isReadable) ?? timeline.full[0]!).changedAtMs)}`,
     )
   }
 }
@@ -374,7 +395,7 @@ export async function restoreFromBucket(
   const records = stored.flatMap(listRecords)
   const timelines = await listHistories(bucket, listing.timelines)
   const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
-  const { target, head, others } = chooseTimeline(timelines, records, wanted)
+  const { target, head, kept, others } = chooseTimeline(timelines, records, wanted)
   const offer = (other: History): string =>
     `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
@@ -383,14 +404,19 @@ export async function restoreFromBucket(
   const isShop = (one: History): boolean =>
     one.name === target.name || !timelines.some((other) => stops(other, one))
   try {
-    const restore = new Restore(bucket, { ...listing, timelines: timelines.filter(isShop) }, choice, {
-      ...ports,
-      listReplaced,
-    })
+    const restore = new Restore(
+      bucket,
+      { ...listing, timelines: [...new Set([target, ...kept])].filter(isShop) },
+      choice,
+      {
+        ...ports,
+        listReplaced,
+      },
+    )
     const restored = await restore.run(target, head)
     const { shop } = restored.stores
     const covered = shop.timelines.current()!.replaces
-    const warnings = [target, ...related]
+    const warnings = [target, ...related.filter(({ isDeleted }) => !isDeleted)]
       .filter((timeline) => isAbandoned(timeline, covered) || isSideHistory(timeline, shop.generations()))
       .map((timeline) => `not in it: changes of ${formatName(timeline)}, which stay in the bucket`)
     return { ...restored, notes: [...restored.notes, ...others.map(offer), ...warnings] }

@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '../../../../node/ops/backup/bucket/keys.ts'
-import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/ops/backup/bucket/retention.ts'
+import { findExpired, findExpiredImages } from '../../../../node/ops/backup/bucket/retention.ts'
 import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 import type { ImageName } from '../../../../node/util/image.ts'
 import { clusterId } from '../../../fixtures/stores.ts'
@@ -36,7 +36,7 @@ function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findEx
     nowMs: 2 * hourMs,
     ...more,
   }
-  return Array.from(findExpired(input), ({ key }) => key)
+  return Array.from(findExpired(input).objects, ({ key }) => key)
 }
 
 test('parts without a manifest stay for as long as their writer may complete them', () => {
@@ -52,19 +52,9 @@ test('a backup that lacks a part replaces no other', () => {
   expect(listExpired(own)).toEqual([])
 })
 
-test('segments beyond the limit are deleted, but none after the newest full backup', () => {
-  const own = createTimeline(1, 3)
-  for (let from = 2; from < segmentsMax + 10; from += 1)
-    own.log.push({
-      key: `log ${from}`,
-      isWhole: true,
-      stamp: null,
-      from,
-      through: from,
-      atMs: from,
-      lastCrc: 0,
-    })
-  expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
+test('the log is kept from the oldest of the recent backups on', () => {
+  const input = { others: [], replaces: {}, keep: 2, keepDays: 0, everyMs: hourMs, nowMs: hourMs }
+  expect(findExpired({ ...input, own: createTimeline(1, 3, 5) }).logThrough).toBe(3)
 })
 
 test('daily backups reach back 30 days and no more than 31, with the erasures since then', () => {
@@ -86,7 +76,11 @@ test('daily backups reach back 30 days and no more than 31, with the erasures si
       nowMs: atMs,
     })
     for (const kind of ['full', 'part', 'erased'] as const)
-      own[kind].splice(0, Infinity, ...(own[kind].filter((object) => !expired.has(object)) as never[]))
+      own[kind].splice(
+        0,
+        Infinity,
+        ...(own[kind].filter((object) => !expired.objects.has(object)) as never[]),
+      )
     if (hour < 32 * 24) continue
     const oldestMs = own.full[0]!.atMs
     expect(Math.floor((atMs - oldestMs) / dayMs)).toBe(30)

@@ -1,0 +1,53 @@
+/** Finds and deletes the segments before the newest full backup, which `listBucket` does not list. */
+
+import { mapConcurrently } from '../../../util/concurrency.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { formatFolder, formatIndex, parseObject, type Stored, type TimelineId } from './keys.ts'
+import { listSegments, take } from './listing.ts'
+import { concurrentRequestsMax, type Bucket } from './port.ts'
+
+/** How many segments wait in memory for their deletion. */
+const batchLength = 500
+
+/**
+ * Returns an index from which a listing finds the segments that retention has kept before `index`. Retention
+ * deletes the oldest segments first, so this steps back until it meets a deleted segment.
+ * @throws `storage-failed`
+ */
+export async function findLogStart(bucket: Bucket, id: TimelineId, index: LogIndex): Promise<LogIndex> {
+  const folder = formatFolder(id, 'log')
+  for (let distance = 1_000; distance < index; distance *= 4) {
+    const [first] = await take(bucket.list(folder, { after: folder + formatIndex(index - distance) }), 1)
+    if (first?.isDeleted) return index - distance
+  }
+  return 0
+}
+
+/**
+ * Deletes the segments that end at or before `through`, and for which `isUnwanted` holds. Without `through`,
+ * it looks at the whole log. It deletes while it lists, so its memory is bounded, and a key that can't delete
+ * ends it on the first page.
+ * @throws `storage-failed`
+ */
+export async function deleteSegments(
+  bucket: Bucket,
+  id: TimelineId,
+  isUnwanted: (segment: Stored<'log'>) => boolean,
+  through?: LogIndex,
+): Promise<void> {
+  const isWanted = (segment: Stored<'log'>): boolean =>
+    !segment.isDeleted && segment.through <= (through ?? Infinity) && isUnwanted(segment)
+  let from = 0
+  if (through !== undefined) {
+    // An old segment may be left among deleted ones, for example if a second history has needed it until now.
+    const [first] = await take(bucket.list(formatFolder(id, 'log'), { skipsDeleted: true }), 1)
+    const oldest = first && ((await parseObject(bucket, first))?.object as Stored<'log'> | undefined)
+    const isLeft = oldest && isWanted(oldest) && (await bucket.get(oldest.key)) !== null
+    if (!isLeft) from = await findLogStart(bucket, id, through)
+  }
+  const keys: string[] = []
+  const flush = () => mapConcurrently(keys.splice(0), concurrentRequestsMax, (key) => bucket.delete(key))
+  for await (const { key } of listSegments(bucket, id, { from, through, isWanted }))
+    if (keys.push(key) === batchLength) await flush()
+  await flush()
+}

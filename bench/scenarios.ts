@@ -7,6 +7,7 @@ import { failover } from './scenarios/failover.ts'
 import { feed } from './scenarios/feed.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
 import { join } from './scenarios/join.ts'
+import { longLog } from './scenarios/long-log.ts'
 import { orderSearch } from './scenarios/order-search.ts'
 import { overload, unevenOverload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
@@ -46,6 +47,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     'flash-sale': flashSale,
     backup,
     'backup-day': backupDay,
+    'long-log': longLog,
     join,
     overload,
     'uneven-overload': unevenOverload,

@@ -98,7 +98,10 @@ export async function discardTimeline(
     )
   const shared = new Set(others.flatMap(listObjects))
   const own = filterObjects(timeline, (object) => !shared.has(object))
-  const isOwn = ({ stamp }: Stored<'log'>): boolean =>
+  // The listed segments are the ones that show this history, so they stay until its other segments are gone.
+  const listed = new Set(timeline.log.map(({ key }) => key))
+  const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
+    !listed.has(key) &&
     belongsTo(timeline.generations, stamp) &&
     !others.some((other) => other.cluster === timeline.cluster && belongsTo(other.generations, stamp))
   try {

@@ -276,20 +276,17 @@ test(
       for (let count = 0; count < 2; count += 1) await sell(cluster, api)
     })
     const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
-    // The listing of versions has more than one page.
-    await mapConcurrently(Array(1_100).keys(), concurrentRequestsMax, (number) =>
-      bucket.put(`shops/0/${number}`, Buffer.of(1)),
-    )
-    const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(
-      ({ key }) => !key.startsWith('shops/0/'),
-    )
+    const objects = await Array.fromAsync(bucket.list('shops/'))
     for (const { key } of objects) {
       expect(Buffer.from((await bucket.get(key))!).toString('latin1', 0, 18)).toBe('age-encryption.org')
       if (key.includes('/log/')) await bucket.put(key, Buffer.from('overwritten'))
       await bucket.delete(key)
     }
     const args = [env.SOUK_BACKUP_TO, ...server.args, '--backup-key-file', keyFile]
-    expect(await souk('backup', 'verify', ...args)).toMatchObject({ code: 1 })
+    expect(await souk('backup', 'verify', ...args)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('were read from old versions'),
+    })
     expect(await souk('restore', ...args)).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('orders: 2,'),

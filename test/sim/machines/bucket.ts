@@ -101,7 +101,9 @@ export class SimBucket implements Bucket {
       get: (key) => request('read', key, () => this.get(key)),
       delete: (key) => request('delete', key, () => this.delete(key)),
       async *list(prefix, options) {
-        const turnPage = (): Promise<null> => request('read', prefix, async () => null)
+        // A fault for one kind of object, such as `/part/`, concerns the objects and not their listing.
+        const key = prefix.endsWith('/fencing/') ? prefix : 'shops/'
+        const turnPage = (): Promise<null> => request('read', key, async () => null)
         await turnPage()
         let count = 0
         for await (const object of list(prefix, options)) {

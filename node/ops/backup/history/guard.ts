@@ -14,14 +14,13 @@ import {
   createEmptyTimeline,
   createKey,
   filterObjects,
-  formatClusterPrefix,
   formatStem,
   isSigned,
   type Stored,
   type StoredTimeline,
   type TimelineId,
 } from '../bucket/keys.ts'
-import { parseListing } from '../bucket/listing.ts'
+import { listBucket, parseListing } from '../bucket/listing.ts'
 import { encodeBlock, encodeObject } from '../bucket/objects.ts'
 import type { Bucket, ListedObject } from '../bucket/port.ts'
 import type { BucketProgress } from '../bucket/progress.ts'
@@ -215,13 +214,10 @@ export class HistoryGuard {
 
   /** Returns the objects of this cluster. `fencing` is the listing of the prefix that has its records. */
   async #listCluster(fencing: readonly ListedObject[]): Promise<StoredTimeline> {
-    const { bucket } = this.#context
-    const prefix = formatClusterPrefix(this.#findId()!)
-    async function* listBoth(): AsyncGenerator<ListedObject> {
-      yield* fencing
-      yield* bucket.list(prefix)
-    }
-    return await this.#parse(listBoth())
+    const { timelines } = await listBucket(this.#context.bucket)
+    return (
+      timelines.find(({ cluster }) => cluster === this.#findId()!.cluster) ?? (await this.#parse(fencing))
+    )
   }
 
   async #parse(objects: Iterable<ListedObject> | AsyncIterable<ListedObject>): Promise<StoredTimeline> {

@@ -1,0 +1,310 @@
+/** What a reader finds in a large bucket, or in one with versioning, and how many requests that takes. */
+
+import { describe, expect, test } from 'vitest'
+import type { TimelineId } from '../../../../node/ops/backup/bucket/keys.ts'
+import { extendLog, listBucket, listChangesAfter } from '../../../../node/ops/backup/bucket/listing.ts'
+import { deleteSegments } from '../../../../node/ops/backup/bucket/log-pruning.ts'
+import { isRefused, type Bucket } from '../../../../node/ops/backup/bucket/port.ts'
+import { findReach } from '../../../../node/ops/backup/bucket/retention.ts'
+import { listHistories } from '../../../../node/ops/backup/history/histories.ts'
+import type { RestoreChoice } from '../../../../node/ops/backup/restore/bucket-restore.ts'
+import { S3Bucket } from '../../../../node/process/backup/s3-bucket.ts'
+import { parseBucketUrl } from '../../../../node/process/flags/backup-flags.ts'
+import { restoreInMemory } from '../../../fixtures/buckets.ts'
+import { startServer } from '../../../fixtures/local-server.ts'
+import {
+  S3StandIn,
+  createManifestKey,
+  createSegmentKey,
+  fillerBytes,
+  type StandInOptions,
+} from '../../../fixtures/s3-stand-in.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { clusterId } from '../../../fixtures/stores.ts'
+import type { SimBucket } from '../../../sim/machines/bucket.ts'
+import { bootFromBucket, listKeys, sellAndCopy, startShop } from './bucket-shop.ts'
+
+const id: TimelineId = { origin: clusterId, cluster: clusterId }
+const everyMs = 10_000
+
+async function connect(options: StandInOptions): Promise<{ server: S3StandIn; bucket: Bucket }> {
+  const server = new S3StandIn(options)
+  const flags = { s3Endpoint: `http://127.0.0.1:${await startServer(server.listener)}`, s3Region: null }
+  const credentials = { accessKeyId: 'id', secretAccessKey: 'secret' }
+  return { server, bucket: new S3Bucket(parseBucketUrl('s3://bucket')!, flags, credentials) }
+}
+
+function add(server: S3StandIn, key: string, { isDeleted = false } = {}): string {
+  server.write(key, fillerBytes)
+  if (isDeleted) server.write(key, null)
+  return key
+}
+
+/** Adds a segment for each index from `from` through `through`. */
+function addLog(server: S3StandIn, from: number, through: number, state = { isDeleted: false }): void {
+  for (let index = from; index <= through; index += 1) add(server, createSegmentKey(id, index), state)
+}
+
+/** Returns how many entries of listings the server has sent for `work`. */
+async function countEntries(server: S3StandIn, work: () => Promise<unknown>): Promise<number> {
+  const before = server.entryCount
+  await work()
+  return server.entryCount - before
+}
+
+/** Copies a simulated bucket to a server with versioning, and repeats its later uploads and deletions there. */
+function mirror(source: SimBucket, server: S3StandIn): void {
+  for (const [key, bytes] of source.objects) server.write(key, bytes)
+  source.onPut = (key, bytes) => server.write(key, bytes)
+  const remove = source.delete.bind(source)
+  source.delete = (key) => remove(key).then(() => server.write(key, null))
+}
+
+function deleteAll(server: S3StandIn, part = ''): void {
+  for (const key of server.listKeys()) if (key.includes(part)) server.write(key, null)
+}
+
+async function restore(bucket: Bucket, choice: Partial<RestoreChoice> = {}) {
+  const { stores, summary, notes } = await restoreInMemory(bucket, choice)
+  stores.close(false)
+  return { orders: summary.orders, notes: notes.join('\n') }
+}
+
+/** Places orders, each in a backup interval of its own. */
+async function sellSlowly(cluster: SimulatedCluster, count: number): Promise<void> {
+  for (let sold = 0; sold < count; sold += 1) {
+    await sellAndCopy(cluster)
+    await cluster.runFor(1.5 * everyMs)
+  }
+}
+
+describe.for([
+  { name: 'Amazon S3', options: {} },
+  { name: 'a server with versioning', options: { hasVersioning: true } },
+  { name: 'a server that ignores start-after', options: { isMinimal: true } },
+])('on $name', ({ options }) => {
+  test('a listing has the log after the newest backup, and few earlier segments', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 1, 3_100)
+    add(server, createManifestKey(id, 3_000))
+    const [timeline] = (await listBucket(bucket)).timelines
+    expect(findReach(timeline!, { index: 3_000, atMs: 0 }).index).toBe(3_100)
+    expect(timeline!.log.length).toBeLessThan(200)
+  })
+
+  test('a long segment that begins far before the backup is found, also behind overlapping ones', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 9_900, 9_990)
+    add(server, createSegmentKey(id, 2_000, 10_500))
+    addLog(server, 10_501, 10_502)
+    add(server, createManifestKey(id, 10_000))
+    const [timeline] = (await listBucket(bucket)).timelines
+    expect(findReach(timeline!, { index: 10_000, atMs: 0 }).index).toBe(10_502)
+  })
+
+  test('a range of the log is listed without the segments long after it', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 1, 5_000)
+    add(server, createManifestKey(id, 5_000))
+    const [timeline] = (await listBucket(bucket)).timelines
+    const entryCount = await countEntries(server, async () => {
+      const extended = await extendLog(bucket, timeline!, 1_949, { through: 2_049 })
+      expect(findReach(extended, { index: 1_949, atMs: 0 }).index).toBe(2_049)
+    })
+    expect(entryCount).toBeLessThan(1_000)
+  })
+
+  test('the question for later changes takes a few pages, however long the log is', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 1, 11_990)
+    const key = add(server, createSegmentKey(id, 11_991, 12_010))
+    const { log } = await listChangesAfter(bucket, id, 12_005)
+    expect(log.filter(({ through }) => through > 12_005)).toMatchObject([{ key }])
+    expect(server.pageCount).toBeLessThanOrEqual(8)
+  })
+
+  test('retention deletes every expired segment, and no other', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 1, 1_100)
+    const kept = [add(server, createSegmentKey(id, 7, 8)), add(server, createSegmentKey(id, 1_100, 1_101))]
+    await deleteSegments(bucket, id, ({ key }) => key !== kept[0], 1_100)
+    expect(server.listKeys().toSorted()).toEqual(kept)
+  })
+
+  test('retention gives up after a few pages if the key can’t delete', async () => {
+    const { server, bucket } = await connect(options)
+    addLog(server, 1, 10_000)
+    server.canDelete = false
+    await expect(deleteSegments(bucket, id, () => true, 10_000)).rejects.toSatisfy(isRefused)
+    expect(server.pageCount).toBeLessThanOrEqual(2)
+  })
+})
+
+describe('with versioning', () => {
+  test('a listing costs the same, however many segments and backups retention has deleted', async () => {
+    const measure = async (deletedCount: number): Promise<number> => {
+      const { server, bucket } = await connect({ hasVersioning: true })
+      addLog(server, 1, deletedCount, { isDeleted: true })
+      for (let index = 1; index < deletedCount; index += 2)
+        add(server, createManifestKey(id, index), { isDeleted: true })
+      add(server, createManifestKey(id, deletedCount))
+      addLog(server, deletedCount + 1, deletedCount + 10)
+      return await countEntries(server, async () => {
+        await listBucket(bucket, { withDeleted: true })
+        await deleteSegments(bucket, id, () => true, deletedCount)
+      })
+    }
+    expect(await measure(12_000)).toBeLessThanOrEqual(await measure(3_000))
+  })
+
+  test('retention deletes an old segment that is left among deleted ones', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    addLog(server, 1, 1)
+    addLog(server, 2, 3_000, { isDeleted: true })
+    await deleteSegments(bucket, id, () => true, 3_000)
+    expect(server.listKeys()).toEqual([])
+  })
+
+  test('an object whose versions are on two pages is listed once, as it was first written', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    addLog(server, 1, 999)
+    const key = add(server, createSegmentKey(id, 1_000))
+    server.write(key, Buffer.from('overwritten'))
+    const listed = (await Array.fromAsync(bucket.list(''))).filter((object) => object.key === key)
+    expect(listed).toEqual([{ key, sizeBytes: 1, isDeleted: true, versionId: '0' }])
+  })
+
+  test('verifying and restoring don’t list the segments that retention has deleted', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    const shop = await startShop(1)
+    mirror(shop.bucket, server)
+    await sellAndCopy(shop.cluster)
+    const [timeline] = (await listBucket(bucket)).timelines
+    for (let count = 0; count < 5_000; count += 1)
+      add(server, createSegmentKey(timeline!, 0), { isDeleted: true })
+    for (const checksAll of [false, true]) {
+      const work = async () => expect(await restore(bucket, { checksAll })).toMatchObject({ orders: 1 })
+      expect(await countEntries(server, work)).toBeLessThan(100)
+    }
+  })
+
+  test('a restore finds the newest backup and segments after a thief has deleted only those', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    const shop = await startShop(1, { everyMs })
+    mirror(shop.bucket, server)
+    await sellSlowly(shop.cluster, 2)
+    await sellAndCopy(shop.cluster)
+    deleteAll(server, '/log/')
+    server.write(listKeys(shop.bucket, 'full').at(-1)!, null)
+    expect(await restore(bucket)).toEqual({ orders: 3, notes: expect.stringContaining('from old versions') })
+    expect((await listBucket(bucket)).timelines[0]!.log).toEqual([])
+  })
+
+  test('--to finds a time whose backup and segments are deleted', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    const shop = await startShop(1, { everyMs, keep: 1 })
+    mirror(shop.bucket, server)
+    await sellAndCopy(shop.cluster)
+    const toMs = shop.cluster.primary!.stores.shop.lastChange().atMs
+    await sellSlowly(shop.cluster, 3)
+    await expect(restore(shop.bucket, { toMs })).rejects.toThrow('the backups go back only to')
+    expect(await restore(bucket, { toMs })).toMatchObject({ orders: 1 })
+  })
+
+  test('a restore takes the successor of a cluster, even if a thief has deleted only the successor', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    const shop = await startShop(1)
+    mirror(shop.bucket, server)
+    shop.cluster.primary!.kill()
+    const successor = await bootFromBucket({ bucket: shop.bucket }, 60_000)
+    await sellAndCopy(successor)
+    deleteAll(server, successor.primary!.stores.shop.clusterId()!)
+    expect(await restore(bucket)).toMatchObject({ orders: 1 })
+  })
+
+  test('a deleted shop yields to the shop that exists, and can be restored by its name', async () => {
+    const { server, bucket } = await connect({ hasVersioning: true })
+    const [trial, real] = [await startShop(1), await startShop(1, {}, { seed: 99 })]
+    mirror(trial.bucket, server)
+    deleteAll(server)
+    mirror(real.bucket, server)
+    await sellAndCopy(real.cluster)
+    for (const checksAll of [false, true])
+      expect(await restore(bucket, { checksAll })).toEqual({
+        orders: 1,
+        notes: expect.stringContaining(', deleted'),
+      })
+    const cluster = trial.cluster.primary!.stores.shop.clusterId()
+    expect(await restore(bucket, { cluster })).toMatchObject({ orders: 0 })
+  })
+})
+
+describe('a writer', () => {
+  async function startWithOldSegments(count: number) {
+    const { cluster, bucket } = await startShop(1, { everyMs })
+    const [timeline] = (await listBucket(bucket)).timelines
+    const keys = Array.from({ length: count }, () => createSegmentKey(timeline!, 0))
+    cluster.primary!.kill()
+    for (const key of keys) bucket.objects.set(key, fillerBytes)
+    return { cluster, bucket, keys }
+  }
+
+  test('ships the log within seconds of a restart, although its bucket has many old segments', async () => {
+    const { cluster, bucket } = await startWithOldSegments(20_000)
+    bucket.canDelete = false
+    const startedMs = cluster.nowMs
+    cluster.host('n1').start()
+    await sellAndCopy(cluster)
+    // The simulated bucket would take 50 seconds to list them all.
+    expect(cluster.nowMs - startedMs).toBeLessThan(10_000)
+  })
+
+  test('deletes the old segments that its listing leaves out', async () => {
+    const { cluster, bucket, keys } = await startWithOldSegments(700)
+    cluster.host('n1').start()
+    await cluster.poll('they are deleted', () => keys.every((key) => !bucket.objects.has(key)))
+    expect(await restore(bucket)).toMatchObject({ orders: 0 })
+  })
+})
+
+describe('a second history that only a segment shows', () => {
+  /** Boots a snapshot while the bucket lacks the last order, and then adds the segment of that order. */
+  async function fork() {
+    const { cluster, bucket } = await startShop(1, { everyMs, keep: 1 })
+    const host = cluster.primary!
+    const disk = host.image()
+    await sellAndCopy(cluster)
+    const key = listKeys(bucket, 'log').at(-1)!
+    const bytes = bucket.objects.get(key)!
+    host.kill()
+    bucket.objects.delete(key)
+    host.restore(disk)
+    host.start()
+    await sellAndCopy(cluster)
+    bucket.objects.set(key, bytes)
+    const findName = async (): Promise<string> => {
+      const histories = await listHistories(bucket, (await listBucket(bucket)).timelines)
+      expect(histories).toHaveLength(2)
+      return histories.find(({ log }) => log.some((segment) => segment.key === key))!.name
+    }
+    return { cluster, bucket, findName }
+  }
+
+  test('can be restored by its name long after the fork', async () => {
+    const { cluster, bucket, findName } = await fork()
+    const [timeline] = (await listBucket(bucket)).timelines
+    const writer = { ...timeline!, writtenBy: cluster.primary!.stores.shop.generations() }
+    for (let index = 1_000; index <= 2_000; index += 1)
+      bucket.objects.set(createSegmentKey(writer, index), fillerBytes)
+    bucket.objects.set(createManifestKey(writer, 2_000), fillerBytes)
+    expect(await restore(bucket, { cluster: await findName() })).toMatchObject({ orders: 1 })
+  })
+
+  test('stays reported, and outlasts the retention of later backups', async () => {
+    const { cluster, bucket, findName } = await fork()
+    await sellSlowly(cluster, 4)
+    const name = await findName()
+    expect(cluster.primary!.api.cluster.view().condition.sentence).toContain(name)
+    expect(await restore(bucket, { cluster: name })).toMatchObject({ orders: 1 })
+  })
+})

@@ -304,14 +304,15 @@ export class ClusterClient {
   }
 
   /**
-   * Throws an error with recovery advice if the cluster has lost its quorum, in which case retries are
+   * Throws an error with recovery advice if the cluster has lost its quorum or is on hold, in which case retries are
    * useless.
    */
   async #checkQuorum(): Promise<void> {
     const view = await this.tryFetchStatus()
     if (view === null) return
     const { sentence, remedy, troubles } = view.condition
-    if (troubles[0]?.kind === 'no-majority') throw new CliError(`${sentence} ${remedy}`)
+    if (troubles[0]?.kind === 'no-majority' || troubles[0]?.kind === 'on-hold')
+      throw new CliError(`${sentence} ${remedy}`)
   }
 
   /** Switches to the next known node. */

@@ -12,6 +12,7 @@ import { compareWithBackup, tryOpenBucket, type BackupSource } from './process/b
 import type { GatewayFlags } from './process/flags/gateway-flags.ts'
 import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
 import { runRecovery, type RecoveryChoice } from './process/recovery/recover.ts'
+import { RestoreWorkspace } from './process/recovery/restore-workspace.ts'
 import { createTakeoverPorts, type TakeoverFlags } from './process/recovery/takeover-ports.ts'
 import { systemClock, systemLogger, systemRandom } from './process/runtime/system.ts'
 import { createImageWriter, getImageDirectory } from './process/storage/image-directory.ts'
@@ -33,16 +34,18 @@ async function isListening(p2p: string): Promise<boolean> {
 }
 
 /**
- * Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the
+ * Recovers a cluster that has lost its quorum, or is on hold, from a stopped node's data directory. Returns a report for the
  * operator.
  */
 export async function recoverNode(
   flags: RecoveryChoice & BackupSource & TakeoverFlags & { readonly data: string },
 ): Promise<string> {
   using stores = closing(openForRecovery(application, flags.data))
+  using workspace = new RestoreWorkspace(null)
   const directory = getImageDirectory(flags.data)
   return await runRecovery(stores, flags, {
     random: systemRandom(),
+    createFile: workspace.createFile,
     logger: systemLogger({ level: 'warn', base: {} }),
     compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
     takeover: createTakeoverPorts(flags, tryOpenBucket(flags), flags.backupTo, isListening),

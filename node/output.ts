@@ -9,6 +9,7 @@ type OutputPorts = Pick<MailPorts, 'smtp'> & Pick<WebhookPorts, 'post'>
 const refusals = {
   copy: 'not sent, because this shop is a copy',
   replaced: 'not sent, because another cluster has replaced this one',
+  'on-hold': 'not sent, because this shop is on hold',
 }
 
 const refusingClient: SmtpClient = {
@@ -24,7 +25,7 @@ export function guardOutput({ smtp, post }: OutputPorts, getFence: () => Timelin
     connectionsMax,
     async send(mail) {
       const refusal = await getFence().permit()
-      return refusal === null || (refusal === 'replaced' && mail.isLastNotice === true)
+      return refusal === null || refusal === mail.isSentDespite
         ? await send(mail)
         : { failedAt: 'connection', status: null, text: refusals[refusal] }
     },

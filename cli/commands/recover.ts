@@ -2,9 +2,9 @@ import { restoreFlags, s3Flags, takeoverFlags } from '../../node/process/flags/b
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 
-/** `souk recover`: forces a new cluster from a surviving node after a permanent loss of quorum. */
+/** `souk recover`: reopens a shop that is on hold or has lost its quorum, from one stopped node. */
 export const command = defineCommand({
-  summary: 'force a new cluster from a surviving node after a permanent loss of quorum',
+  summary: 'reopen a shop that is on hold or has lost its quorum for good, from one stopped node',
   details:
     'It compares this node with the shop’s backup, and adds the changes that only the bucket has.\n' +
     'It refuses while a member or the shop’s URL responds, or a primary still uses the backup.\n' +
@@ -13,7 +13,12 @@ export const command = defineCommand({
   operands: [],
   flags: {
     data: { value: 'DIR', help: 'data directory of the stopped node' },
-    confirm: { value: 'TEXT', help: 'confirm that the other nodes are lost', optional: true, typed: true },
+    confirm: {
+      value: 'TEXT',
+      help: 'confirm that this node’s data is to be the shop',
+      optional: true,
+      typed: true,
+    },
     copy: restoreFlags.copy,
     force: restoreFlags.force,
     ...takeoverFlags,

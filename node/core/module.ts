@@ -35,7 +35,7 @@ type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): R
 /**
  * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has
  * them. A graceful shutdown first awaits `flushBeforeStop`, which must resolve within seconds. So must
- * `beforeRetirement`, when the cluster has been replaced. The node contacts no peer until `beforeStart` ends.
+ * `beforeRetirement`, when the cluster has been replaced.
  */
 export type Services = { readonly [name: string]: object }
 

@@ -27,7 +27,6 @@ const lingerMs = 200
 const retirementTimeoutMs = 5_000
 
 type BackgroundService = {
-  beforeStart?(): Promise<void>
   start?(): void
   flushBeforeStop?(): Promise<void>
   beforeRetirement?(reason: string): Promise<void>
@@ -66,6 +65,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#rpc = new RpcRouter(selfId, transport, options.logger)
     this.#incarnations = new IncarnationTracker({
       ...options,
+      hasPrimary: () => this.parts.primaryTracker.primary() !== null,
       onRollback: (reason) => this.#onRollbackDetected(reason),
     })
     const { core, background } = wireCore({
@@ -102,8 +102,6 @@ export class ClusterNode<Modules extends readonly Module[]> {
     // A killed process may have left writes in the page cache. Fsync them before this process acknowledges
     // them.
     await this.#options.stores.local.flushed()
-    for (const service of this.#moduleServices)
-      if (service.beforeStart && !this.#clock.isStopped) await service.beforeStart()
     if (this.#clock.isStopped) return
     this.#setHello()
     await this.#options.transport.start(this.#transportHandlers())
@@ -167,6 +165,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     await this.transferPrimary()
     for (const service of this.#moduleServices) if (service.flushBeforeStop) await service.flushBeforeStop()
     this.parts.failureDetector.announceShutdown({ isStale: false })
+    if (!this.#clock.isStopped) this.parts.hold.recordCleanStop()
     this.#halt()
     await this.#options.transport.stop()
   }
@@ -232,7 +231,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   }
 
   #transportHandlers(): TransportHandlers {
-    const { failureDetector, primaryTracker, raftDriver } = this.parts
+    const { failureDetector, hold, members, primaryTracker, raftDriver } = this.parts
     return {
       protocol: this.#protocol,
       peerConnected: (peer) => {
@@ -256,7 +255,14 @@ export class ClusterNode<Modules extends readonly Module[]> {
       request: (from, kind, request) => this.#handleRequest(from, kind, request),
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
-      knows: (peer) => this.#incarnations.knows(peer),
+      refused: (peer, { data }) => {
+        const isAbsentMember = members.get(peer) !== null && !failureDetector.alive(peer)
+        if (data['staleMember'] === peer && isAbsentMember && !this.#clock.isStopped)
+          hold.setStale(peer, true)
+      },
+      // A node that may be a clone tells no peer what it knows of that peer's runs. It may know runs of the
+      // peer's clone, and the real peer would then take its own disk for an old copy, and stop.
+      knows: (peer) => (hold.isMoved ? null : this.#incarnations.knows(peer)),
       history: () => this.#incarnations.history(),
     }
   }

@@ -14,6 +14,8 @@ export type CoreOptions = {
   readonly nodeConfig: NodeConfig
   /** The version of the running release. */
   readonly release: string
+  /** Identifies the machine, and differs on a clone of its disk. Null if the machine has no id. */
+  readonly machineId: string | null
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport

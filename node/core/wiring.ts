@@ -2,7 +2,6 @@
  * Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction.
  */
 
-import { minuteMs } from '../util/durations.ts'
 import type { Environment } from '../util/environment.ts'
 import { TroubleRegistry } from '../util/troubles.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
@@ -27,6 +26,8 @@ import { Readiness } from './cluster/readiness.ts'
 import { Reconciler } from './cluster/reconciler.ts'
 import { Replication } from './cluster/replication.ts'
 import { TimelineFence } from './cluster/timelines/fencing.ts'
+import { HoldMonitor } from './cluster/timelines/hold-monitor.ts'
+import { Hold } from './cluster/timelines/hold.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
 import { UpgradeService } from './cluster/upgrades.ts'
 import { UserEventBus } from './cluster/user-events.ts'
@@ -71,7 +72,8 @@ export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCo
 function wireLog(options: Options) {
   const { log, shop, local } = options.stores
   const clusterTime = new ClusterClock({ ...options, shop })
-  const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
+  const hold = new Hold(options)
+  const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime, hold }
   const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log })
   const crashGuard = new CrashGuard({ ...base, local })
@@ -91,7 +93,6 @@ function wireLog(options: Options) {
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
-  readiness.add(() => (raftDriver.isCatchingUp ? 'is applying the changes from its backup' : null))
   readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
   return {
     ...base,
@@ -171,8 +172,7 @@ export function wireCore(options: Options) {
   const slowness = new SlownessMonitor({ ...cluster, diskWaits })
   const primaryPlacement = new PrimaryPlacement(cluster)
   const fence = new TimelineFence(cluster)
-  // Long enough for a network or a mount that comes up after the node.
-  cluster.log.areJobsHeld = () => fence.mayBeOutdated(2 * minuteMs)
+  const holdMonitor = new HoldMonitor(cluster)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
   const reports = new ReportRunner(cluster)
@@ -184,6 +184,7 @@ export function wireCore(options: Options) {
       control,
       links,
       fence,
+      holdMonitor,
       siblings,
       upgrades,
       reports,

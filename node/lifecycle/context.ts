@@ -12,6 +12,7 @@ import type { Variables } from '../process/flags/command-line.ts'
 import type { NodeFlags } from '../process/flags/flags.ts'
 import { createSettingsReader } from '../process/hosts/shared-settings.ts'
 import { listInterfaces, OwnAddress } from '../process/network/own-address.ts'
+import { readMachineId } from '../process/runtime/machine-id.ts'
 import { systemClock, systemLogger, systemRandom } from '../process/runtime/system.ts'
 import { Watchdog } from '../process/runtime/watchdog.ts'
 import type { StorageGuard } from '../process/storage/storage-guard.ts'
@@ -60,6 +61,7 @@ export function createContext(
   const readSharedSettings = createSettingsReader(flags, variables, extensions)
   return {
     version,
+    machineId: flags.machineId ?? readMachineId(),
     flags,
     variables,
     extensions,

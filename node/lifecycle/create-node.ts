@@ -18,10 +18,9 @@ import { createUrlCheck, createHttpPoster } from '../process/network/http-client
 import { ServiceClocks } from '../process/network/service-clocks.ts'
 import { createGatewayPorts } from '../process/payment-gateways/ports.ts'
 import { readCpuTimeMs, startLoadMeter } from '../process/runtime/load-meter.ts'
-import { readDiskSpace, restartProcess, systemPasswordHasher } from '../process/runtime/system.ts'
+import { readDiskSpace, systemPasswordHasher } from '../process/runtime/system.ts'
 import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
-import { BehindBackupError } from '../util/errors.ts'
 import type { ProcessContext } from './context.ts'
 import { fail } from './stop.ts'
 
@@ -57,6 +56,7 @@ export function createNode(
   const node: SoukNode = new SoukNode({
     nodeConfig: context.ownAddress.nodeConfig,
     release: context.version,
+    machineId: context.machineId,
     clock,
     random,
     transport: createPeerTransport(context, stores, () => node),
@@ -96,12 +96,7 @@ export function createNode(
     signer: keyring,
     currentTrace,
     currentActor,
-    onFatal: (error) => {
-      if (!(error instanceof BehindBackupError)) fail(logger, error, 'this node cannot continue')
-      logger.warn({ reason: error.message }, 'restarting')
-      context.watchdog.relax()
-      restartProcess()
-    },
+    onFatal: (error) => fail(logger, error, 'this node cannot continue'),
     ...context.backupTarget.ports,
   })
   return node

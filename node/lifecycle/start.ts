@@ -16,10 +16,19 @@ import type { Shutdown } from './stop.ts'
 const httpDelayMaxMs = 2 * startupWaitMaxMs
 
 /** Logs which member, release and extensions are starting. */
-export function logStart({ flags, stores, logger, version, extensions }: ProcessParts): void {
+export function logStart({ flags, stores, logger, version, extensions, machineId }: ProcessParts): void {
   const identity = stores.log.identity()
   const { starts } = stores.log.incarnation()
-  logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
+  logger.info(
+    {
+      member: identity.memberId,
+      starts,
+      version,
+      runtime: process.version,
+      hasMachineId: machineId !== null,
+    },
+    'starting',
+  )
   const { atMs } = stores.shop.lastChange()
   if (flags.backups === null && atMs > 0)
     logger.info(

@@ -151,9 +151,6 @@ export class UnlinkedFileError extends StorageError {}
  */
 export class StaleDataError extends StorageError {}
 
-/** The data directory lacks changes that the backup has. The node must restart, and then adds them. */
-export class BehindBackupError extends StorageError {}
-
 /** Throws `InvariantError` unless `condition` holds. `why` states the invariant. */
 export function assert(condition: unknown, why: string): asserts condition {
   if (!condition) throw new InvariantError(`invariant broken: ${why}`)

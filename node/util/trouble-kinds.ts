@@ -17,6 +17,7 @@ type Traits = {
 
 const kinds = {
   'not-a-member': { severity: 'critical', page: 'not-ready' },
+  'on-hold': { severity: 'critical', page: 'on-hold' },
   'no-majority': { severity: 'critical', page: 'quorum-lost' },
   'faulty-voter': { severity: 'critical', page: 'no-primary' },
   electing: { severity: 'critical', page: 'no-primary' },

@@ -14,6 +14,8 @@ const linkDelayMs = 10
 export class Host {
   readonly name: string
   address: string
+  /** The hardware's UUID. */
+  #machineId: string = crypto.randomUUID()
   readonly #cgroup: string
 
   constructor(name: string, index: number) {
@@ -69,21 +71,32 @@ export class Host {
     await this.powerOn()
   }
 
-  /** Saves its disk for `bootSnapshot`. It is frozen only for the data, or the watchdog would fire. */
+  /** Saves its disk for `bootSnapshot`. A running host is frozen only for the data, or the watchdog would fire. */
   async takeSnapshot(snapshot: string): Promise<void> {
+    const freeze = (state: number): string =>
+      existsSync(this.#cgroup)
+        ? `echo ${state} >${this.#cgroup}/cgroup.freeze
+          until grep -q 'frozen ${state}' ${this.#cgroup}/cgroup.events; do sleep 0.01; done`
+        : ''
     await sh(`
-      echo 1 >${this.#cgroup}/cgroup.freeze
-      until grep -q 'frozen 1' ${this.#cgroup}/cgroup.events; do sleep 0.01; done
+      rm -rf ${snapshot}.snapshot
+      echo ${this.#machineId} >${snapshot}.machine
+      ${freeze(1)}
       cp -a ${this.name}.disk/upper/var/lib/souk ${snapshot}.data
-      echo 0 >${this.#cgroup}/cgroup.freeze
+      ${freeze(0)}
       cp -a ${this.name}.disk/upper ${snapshot}.snapshot || true
       rm -r ${snapshot}.snapshot/var/lib/souk
       mv ${snapshot}.data ${snapshot}.snapshot/var/lib/souk`)
   }
 
-  /** Boots a wiped host from a snapshot, which may be another host's. */
-  async bootSnapshot(snapshot: string): Promise<void> {
-    await sh(`mkdir ${this.name}.disk; mv ${snapshot}.snapshot ${this.name}.disk/upper`)
+  /**
+   * Boots a wiped host from a snapshot, which may be another host's. With `isSameMachine`, the host has the UUID
+   * of the machine that the snapshot was taken of. `edit` is a script that changes the disk before the boot.
+   */
+  async bootSnapshot(snapshot: string, { isSameMachine, edit = '' }: { isSameMachine: boolean; edit?: string }) {
+    const { name } = this
+    this.#machineId = isSameMachine ? await sh(`cat ${snapshot}.machine`) : crypto.randomUUID()
+    await sh(`mkdir ${name}.disk; cp -a ${snapshot}.snapshot ${name}.disk/upper; cd ${name}.disk/upper; ${edit}`)
     await this.#mount()
     await this.powerOn()
   }
@@ -99,12 +112,14 @@ export class Host {
   /** Boots from the disk that it has. */
   async powerOn(): Promise<void> {
     const { name } = this
-    await sh(`mkdir -p ${this.#cgroup}`)
+    // A container has no hardware of its own, so it gets the file to which the service would copy the UUID.
+    await sh(`mkdir -p ${this.#cgroup}; echo ${this.#machineId} >${name}.uuid`)
     startDaemon(
       name,
       `echo $$ >${this.#cgroup}/cgroup.procs
       exec systemd-nspawn --boot --directory ${name}.root --machine ${name} \
         --register=no --keep-unit --console=passive --resolv-conf=off --link-journal=no \
+        --bind-ro="$PWD/${name}.uuid:/run/souk-product-uuid" \
         --network-namespace-path=/run/netns/${name}`,
     )
     const init = `${this.#cgroup}/payload/init.scope/cgroup.procs`
@@ -143,8 +158,9 @@ export class Host {
     this.address = address
   }
 
-  /** Kills every process at once. */
+  /** Kills every process at once, unless the host is off already. */
   async powerOff(): Promise<void> {
+    if (!existsSync(this.#cgroup)) return
     writeFileSync(`${this.#cgroup}/cgroup.kill`, '1')
     await until(`${this.name} is off`, () =>
       readFileSync(`${this.#cgroup}/cgroup.events`, 'utf8').includes('populated 0'),

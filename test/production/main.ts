@@ -30,7 +30,6 @@ import {
   onAll,
   orderAndBackUp,
   passed,
-  placeOrderAt,
   readRunningVersion,
   readService,
   reinstall,
@@ -55,6 +54,7 @@ import {
   prepareOrder,
   shop,
 } from './shoppers.ts'
+import { testOneHost, testThreeHosts } from './snapshots.ts'
 
 const lostOrdersMsMax = 10_000
 /** Less than a node takes to stop and start. */
@@ -293,25 +293,7 @@ await step('A recovery refuses on a host that a firewall has cut off from an idl
   await waitUntilHealthy()
 })
 
-await step('A host from a snapshot and one that was away have all orders', async () => {
-  await b.powerOff()
-  internet.listFirst(a)
-  await a.takeSnapshot('a')
-  for (let count = 0; count < 5; count += 1) await orderAndBackUp(a)
-  await Promise.all([a.wipe(), c.powerOff()])
-  await Promise.all([a.bootSnapshot('a'), b.powerOn()])
-  await waitForHttps(a)
-  await orderAndBackUp(a)
-  assert.deepEqual(await listLostPurchases(), [])
-  await c.powerOn()
-  await waitForStatus(a, /old copy/)
-  await a.run('sudo systemctl stop souk && sudo mv /var/lib/souk /var/lib/souk.old')
-  await until('it can be replaced', () => b.run('sudo souk replace a --yes').then(Boolean, () => false))
-  await joinOthers(await b.run('sudo souk token create'), [a])
-  await waitUntilHealthy()
-  await onAll(waitForHttps)
-  assert.deepEqual(await listLostPurchases(), [])
-})
+await testThreeHosts()
 
 await step('A host that died first is recovered with the orders that only the bucket has', async () => {
   await c.powerOff()
@@ -325,39 +307,7 @@ await step('A host that died first is recovered with the orders that only the bu
   assert.deepEqual(await listLostPurchases(c), [])
 })
 
-await step('The only host catches up after it boots from a snapshot', async () => {
-  internet.listFirst(c)
-  await waitForHttps(c)
-  await c.takeSnapshot('c')
-  for (let count = 0; count < 3; count += 1) await orderAndBackUp(c)
-  await c.wipe()
-  await c.bootSnapshot('c')
-  await waitForHttps(c)
-  assert.deepEqual(await listLostPurchases(c), [])
-  await orderAndBackUp(c)
-  await c.run('souk status')
-})
-
-await step('A clone stops, and its test orders reach neither the shop nor a restore', async () => {
-  await c.takeSnapshot('clone')
-  // Without the bucket, the clone runs for as long as its test orders take.
-  const s3Port = new URL(s3.endpoint).port
-  await sh(`ip -n a rule add ipproto tcp dport ${s3Port} prohibit`)
-  await a.bootSnapshot('clone')
-  await waitForHttps(a)
-  for (let count = 0; count < 3; count += 1) await placeOrderAt(a)
-  await orderAndBackUp(c)
-  await sh(`ip -n a rule del ipproto tcp dport ${s3Port} prohibit`)
-  await waitForStatus(a, /the original keeps the shop/)
-  await a.wipe()
-  await orderAndBackUp(c)
-  const [, history] = await waitForStatus(c, /souk backup discard (\w+)/)
-  const orders = await c.run('sudo souk export orders --format jsonl | wc -l')
-  assert.match(await c.run('sudo souk backup verify'), new RegExp(`orders: ${orders},`))
-  assert.match(await c.run(`sudo souk backup discard ${history} --yes`), /has 3 orders that/)
-  await c.run('sudo souk restart --yes; souk status')
-  assert.deepEqual(await listLostPurchases(c), [])
-})
+await testOneHost()
 
 await step('An old host that comes back after a restore stops, and sends nothing', async () => {
   internet.listFirst(c)

@@ -149,17 +149,17 @@ export async function orderAndBackUp(host: Host): Promise<string> {
   return email
 }
 
-/** Places an order from a host's own shell, as an operator who tries something out. */
-export async function placeOrderAt(host: Host): Promise<void> {
+/** Places an order from a host's own shell, as an operator who tries something out. It may stay pending. */
+export async function placeOrderAt(host: Host): Promise<{ status: string; number: string | null }> {
   const post = async (path: string, token: string, body: object) =>
     JSON.parse(
       await host.run(`curl -fsS ${token && `-H 'Authorization: Bearer ${token}'`} \
         -H 'Content-Type: application/json' -H 'Idempotency-Key: ${crypto.randomUUID()}' \
         -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/${path}`),
-    ) as { token: string; hash: string }
+    ) as { token: string; hash: string; status: string; number: string | null }
   const { token } = await post('guests', '', {})
   const { hash } = await post('cart/items', token, { sku: 'LMP-TBL-COP-S', quantity: 1 })
-  await post('orders', token, { hash, contact: ada })
+  return await post('orders', token, { hash, contact: ada })
 }
 
 /** Gives a host an empty disk with the package. */

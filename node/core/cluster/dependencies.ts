@@ -17,6 +17,7 @@ import type { Members } from './members.ts'
 import type { PrimaryTracker } from './primary-tracker.ts'
 import type { Readiness } from './readiness.ts'
 import type { Replication } from './replication.ts'
+import type { Hold } from './timelines/hold.ts'
 
 type Services = {
   readonly admission: Admission
@@ -26,6 +27,7 @@ type Services = {
   readonly draining: DrainTracker
   readonly failureDetector: FailureDetector
   readonly fields: MessageFields
+  readonly hold: Hold
   readonly incarnations: IncarnationTracker
   readonly log: LogClient
   readonly members: Members

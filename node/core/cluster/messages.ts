@@ -165,6 +165,10 @@ export const heartbeatSchema = z.object({
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
   isStale: z.boolean().optional(),
+  /** The index of a change that the backup has and the sender lacks. Absent if the sender knows of none. */
+  missingIndex: index.optional(),
+  /** True while the sender runs from a data directory that was last in service on another machine. */
+  isMoved: z.boolean().optional(),
   /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
   sequence: z.int().min(0),
   draining: z.boolean(),

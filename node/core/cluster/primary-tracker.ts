@@ -20,7 +20,7 @@ const snapshotRequestTimeoutMs = 1_000
 const diskFullRetryDelayMs = 500
 
 type PrimaryTrackerOptions = Dependencies<
-  'announcer' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores'
+  'announcer' | 'hold' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores'
 >
 
 /** A primary and its term. */
@@ -131,10 +131,11 @@ export class PrimaryTracker {
    */
   receive(from: MemberId, message: RaftMessage): void {
     if (!this.#isTrusted(from)) return
-    const { clock, incarnations, logger, raftDriver, stores } = this.#options
+    const { clock, hold, incarnations, logger, raftDriver, stores } = this.#options
     // Don't vote until peers confirm that this node's data directory is current: a stale one may have lost
     // earlier votes.
-    if ((message.kind === 'pre-vote' || message.kind === 'vote') && !incarnations.isVerified) return
+    const isVoteRequest = message.kind === 'pre-vote' || message.kind === 'vote'
+    if (isVoteRequest && !(incarnations.isVerified && hold.mayVoteFor(message.lastIndex))) return
     if (message.kind !== 'append') return raftDriver.receive(from, message)
     this.#lastAppendMs = clock.monotonicMs()
     const { shop, log } = stores

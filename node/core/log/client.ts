@@ -38,6 +38,11 @@ const commandsInFlightMax = 10_000
 const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long a proposal with the option `waitLocal` waits for this node to apply the committed command. */
 const applyWaitMs = 2_000
+/**
+ * How long background jobs wait for a backup that has not responded since the start, because the node may run
+ * from an old snapshot. It is long enough for a network or a mount that comes up after the node.
+ */
+const backupWaitMs = 120_000
 
 /** The result of a command, and a log index at which it has been applied. */
 type Committed = { readonly result: CommandResult; readonly index: LogIndex }
@@ -46,8 +51,6 @@ type ProposeOptions = { timeoutMs?: number; waitLocal?: boolean }
 
 /** Gives any node access to the replicated log: proposes commands at the primary, and queries voters. */
 export class LogClient {
-  /** Returns whether a higher layer wants background jobs to wait. */
-  areJobsHeld = (): boolean => false
   readonly #options: LogClientOptions
   /** Waiters for entries that this node appended but has not yet applied, by log index. */
   readonly #entries = new WaiterMap<AppliedEntry>()
@@ -137,8 +140,8 @@ export class LogClient {
    * a voter that has just gone. `CrashGuard` decides once it is back.
    */
   mayRunJobs(): boolean {
-    if (!this.isPrimary() || this.areJobsHeld()) return false
-    const { failureDetector, primaryTracker } = this.#options
+    const { failureDetector, hold, primaryTracker } = this.#options
+    if (!this.isPrimary() || hold.isCheckDue(backupWaitMs)) return false
     const voters = primaryTracker.voters()
     const absent = voters.filter((id) => !failureDetector.alive(id))
     const isSpare = voters.length - absent.length - 1 > voters.length / 2

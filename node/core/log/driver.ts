@@ -22,7 +22,13 @@ import { Ticker, toRaftTiming } from './ticks.ts'
 const inboxInputsMax = 20_000
 
 type RaftDriverOptions = Environment &
-  CompactorOptions & { transport: Transport; applier: StateMachine; evaluator: CommandEvaluator }
+  CompactorOptions & {
+    transport: Transport
+    applier: StateMachine
+    evaluator: CommandEvaluator
+    /** Keeps this node from leading while its data may be old or a copy. */
+    hold: { mayLead(): boolean; readonly changed: Emitter }
+  }
 
 /**
  * Runs the Raft core against the disk, the network and the clock. Each cycle evaluates, steps, persists,
@@ -50,15 +56,13 @@ export class RaftDriver {
   readonly #ticks: Ticker
   readonly #compactor: Compactor
   readonly keepAlive: KeepAlive
-  #inbox: RaftInput[] = []
+  /** The first input keeps the core from campaigning until `#updateCanLead` has allowed that. */
+  #inbox: RaftInput[] = [{ kind: 'can-lead', can: false }]
   readonly #cycleTask: CoalescedTask
   #stopped = false
-  #isSuspended = false
-  /** This node does not lead until it has applied this index, so that no job acts on older rows. */
-  #catchUpIndex: LogIndex = 0
   #lastStatus = ''
   #isFollower = true
-  #canLead = true
+  #canLead = false
   /** True while this node waits for a full snapshot, because its state differs from the majority's. */
   #isRepairing: boolean
   readonly #fullDisk: DiskFullGuard
@@ -99,12 +103,15 @@ export class RaftDriver {
 
   /** Creates a Raft core from the persisted state: at startup, and after a write failed on a full disk. */
   #coreFromDisk(): Raft {
-    const { nodeConfig, stores, selfId, random } = this.#options
+    const { clock, nodeConfig, stores, selfId, random } = this.#options
     return new Raft({
       self: selfId,
       ...toRaftTiming(nodeConfig),
       random: () => random.next(),
-      createNoopData: (term) => hash('sha256', `${stores.log.incarnation().id} ${term}`).slice(0, 16),
+      // The id of a term's generation includes the time. A process that resumes twice from one snapshot with
+      // memory has the same incarnation, term and random numbers both times.
+      createNoopData: (term) =>
+        hash('sha256', `${stores.log.incarnation().id} ${term} ${clock.wallMs()}`).slice(0, 16),
       log: stores.log,
       hardState: stores.log.hardState(),
       // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of
@@ -121,29 +128,8 @@ export class RaftDriver {
     this.#cycleTask.schedule()
   }
 
-  /**
-   * Keeps Raft from running while `work` adds committed entries to the stores, and continues from what they
-   * hold then. `work` resolves with the last index that it has added, or 0. Call it before `start`.
-   */
-  async catchUp(work: () => Promise<LogIndex>): Promise<void> {
-    this.#isSuspended = true
-    this.#catchUpIndex = await work()
-    if (this.#stopped) return
-    // On a full disk, an installed snapshot is ahead of the log until that can be reset.
-    if (this.#options.stores.log.covers(this.#applier.applied))
-      this.#commitIndex = Math.max(this.#catchUpIndex, this.appliedIndex)
-    this.#raft = this.#coreFromDisk()
-    this.#inbox = this.#inbox.filter(({ kind }) => kind !== 'tick' && kind !== 'snapshot-installed')
-    this.#ticks.discardElapsed()
-    this.#isSuspended = false
-  }
-
-  /** Whether entries that `catchUp` has added are not applied yet. */
-  get isCatchingUp(): boolean {
-    return this.appliedIndex < this.#catchUpIndex && this.#options.stores.shop.replicationMode() === 'log'
-  }
-
   start(): void {
+    this.#options.hold.changed.on(() => this.#updateCanLead())
     this.#updateCanLead()
     this.#scheduleTick()
   }
@@ -290,17 +276,20 @@ export class RaftDriver {
   /**
    * Tells the Raft core whether this node may campaign. It may not while it needs a snapshot, has halted, or
    * has stopped applying the log, but it still votes and acknowledges. A primary in that state first attempts
-   * a transfer, then steps down.
+   * a transfer, then steps down. A primary whose data may be old steps down at once, because its successor
+   * would have the same data.
    */
   #updateCanLead(): void {
-    const isApplying = !this.lacksState() && !this.isCatchingUp && this.#applier.halted === null
-    const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying
+    const { hold, stores } = this.#options
+    const isHeld = !hold.mayLead()
+    const isApplying = !this.lacksState() && this.#applier.halted === null
+    const can = stores.shop.replicationMode() === 'log' && isApplying && !isHeld
     if (can === this.#canLead) return
     this.#canLead = can
     const notifyCore = (): void => {
       if (this.#canLead === can) this.input({ kind: 'can-lead', can })
     }
-    if (can || this.#raft.role !== 'primary') notifyCore()
+    if (can || isHeld || this.#raft.role !== 'primary') notifyCore()
     else this.transfer(null).then(notifyCore, notifyCore)
   }
 
@@ -309,7 +298,7 @@ export class RaftDriver {
    * Inputs that arrive during the fsync are batched for the next cycle.
    */
   async #runCycle(): Promise<void> {
-    if (this.#stopped || this.#isSuspended) return
+    if (this.#stopped) return
     try {
       const restart = this.#options.stores.log.pendingRestart()
       if (restart !== null) await this.#waitForDisk(restart, true)
@@ -354,10 +343,11 @@ export class RaftDriver {
   }
 
   #runDueCommands(): Evaluation[] {
-    const { evaluator, stores, transport } = this.#options
+    const { evaluator, hold, stores, transport } = this.#options
     const requests = this.#batcher.listDue()
     if (requests.length === 0) return []
-    if (this.#raft.role !== 'primary' || this.#raft.isTransferring || this.halted !== null) {
+    const isPrimary = this.#raft.role === 'primary' && !this.#raft.isTransferring
+    if (!isPrimary || this.halted !== null || !hold.mayLead()) {
       this.#batcher.rejectAll(this.diskFull ?? noPrimary('this node is not the primary'))
       return []
     }

@@ -65,6 +65,7 @@ export type LogClientOptions = Environment & {
     isSlow(member: MemberId): boolean
     lastSeenMs(member: MemberId): number | null
   }
+  hold: { isCheckDue(withinMs: number): boolean }
   roundTrips: { distanceMs(member: MemberId): number }
   members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks

@@ -246,10 +246,11 @@ export class LogStore implements LogReader {
 
   resetTo(index: LogIndex, term: Term, config: RaftConfig): void {
     assert(index >= this.#snapshot.index, 'an installed snapshot is never older than the one before')
-    this.#reset(index, term, config)
+    this.rewindTo(index, term, config)
   }
 
-  #reset(index: LogIndex, term: Term, config: RaftConfig): void {
+  /** Like `resetTo`, but the snapshot may be older than the one before. Only `souk recover` may need that. */
+  rewindTo(index: LogIndex, term: Term, config: RaftConfig): void {
     this.#connection.transaction(() => {
       this.#writeSnapshotPoint({ index, term, config }, Number.MAX_SAFE_INTEGER)
       // If the snapshot is from a newer term, adopt that term and clear the vote, because the log's last term
@@ -261,15 +262,6 @@ export class LogStore implements LogReader {
     this.#tail.dropThrough(Infinity)
     this.#damaged.clear()
     this.#lastIndex = index
-  }
-
-  /**
-   * Like `resetTo`, for a snapshot of another history, which may be older. It also forgets what the peers
-   * have acknowledged, because they give up those entries too.
-   */
-  rewindTo(index: LogIndex, term: Term, config: RaftConfig): void {
-    this.#connection.run('UPDATE peer_incarnations SET last_term = 0, last_index = 0')
-    this.#reset(index, term, config)
   }
 
   #writeSnapshotPoint(

@@ -243,8 +243,9 @@ export class Link {
     this.#host.clock.timer(rejectionGraceMs, () => this.#pipe.close(error.message))
   }
 
-  #onRejected({ code, message }: WireError): void {
-    this.#host.linkRefused(this, new SoukError(code, `the peer refused this node: ${formatMessage(message)}`))
+  #onRejected({ code, message, data }: WireError): void {
+    const error = new SoukError(code, `the peer refused this node: ${formatMessage(message)}`, data)
+    this.#host.linkRefused(this, error)
     this.#pipe.close('refused by the peer')
   }
 

@@ -290,6 +290,7 @@ export class PeerTable {
     connection.rejection ??= error
     // An open connection can be rejected after key rotation. Stop sending on it.
     connection.open = false
+    this.#handlers?.refused?.(link.peer, error)
     const isDialed = connection.address !== null
     // Transient rejections, such as from a peer that is shutting down, are not recorded.
     if (isDialed && permanentRejectionCodes.has(error.code))

@@ -42,6 +42,8 @@ export interface TransportHandlers {
   gossip(topic: string, message: unknown, from: MemberId): GossipVerdict
   /** Throws a `SoukError` to reject the peer's hello. The message is logged and sent to the peer. */
   admit(peer: PeerInfo): void
+  /** Called when either side has rejected a handshake. The peer may not have proved the cluster secret. */
+  refused?(peer: MemberId, error: SoukError): void
   /**
    * Returns the peer's latest run known to this node. The handshake sends it, so the peer can detect a
    * rollback.

@@ -43,7 +43,7 @@ export const coreStorage: StorageDefinition = {
   },
   local: {
     tables: ['home_assignments', 'counts', 'erased_users'],
-    meta: ['cluster_id', 'crashes'],
+    meta: ['cluster_id', 'crashes', 'hold'],
   },
   migrations: {
     shop: [

@@ -4,6 +4,7 @@ import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
 import { rewriteFirstPage } from '../sqlite/write-ahead-log.ts'
+import { emptyHoldNote, type HoldNote } from './hold-note.ts'
 import { addRows } from './rows.ts'
 import { RunningNote } from './running-note.ts'
 
@@ -57,6 +58,15 @@ export class LocalDatabase {
 
   setCrashes(crashes: readonly Crash[]): void {
     this.#meta.set('crashes', crashes)
+  }
+
+  holdNote(): HoldNote {
+    return this.#meta.get('hold', emptyHoldNote)
+  }
+
+  /** Stores the note durably. */
+  setHoldNote(note: HoldNote): void {
+    this.transaction(() => this.#meta.set('hold', note))
   }
 
   /**

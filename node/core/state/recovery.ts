@@ -22,6 +22,7 @@ import {
   type Stores,
   type StoreHandles,
 } from './databases.ts'
+import { emptyHoldNote } from './hold-note.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
 /**
@@ -70,11 +71,12 @@ export function openForRecovery<Modules extends readonly Module[]>(
        */
       rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
         rebindShop(stores, clusterId, member, logStart),
-      /** Rewrites `local.db`: this node becomes the home server of every user it knows. */
+      /** Rewrites `local.db`: a hold ends, and this node becomes the home server of every user it knows. */
       rebindLocal: (clusterId: ClusterId, member: MemberId) =>
         stores.local.transaction(() => {
           for (const module of application.modules) module.forgetMembers?.(stores.local)
           connections.local.run('UPDATE home_assignments SET epoch = epoch + 1, home = ?', member)
+          stores.local.setHoldNote(emptyHoldNote)
           setClusterId(connections.local, clusterId)
         }),
       /**

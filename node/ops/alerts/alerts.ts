@@ -116,7 +116,10 @@ export class AlertService {
   async beforeRetirement(reason: string): Promise<void> {
     const { log, logger, mail, nodeConfig, readShopProfile, selfId, stores } = this.#context
     if ((log.primary()?.id ?? selfId) !== selfId || !mail.canSend()) return
-    const content = { ...renderRetirement(readShopProfile(), nodeConfig.node, reason), isLastNotice: true }
+    const content = {
+      ...renderRetirement(readShopProfile(), nodeConfig.node, reason),
+      isSentDespite: 'replaced' as const,
+    }
     // Members that stop one after the other send one Message-ID.
     const key = `retirement ${stores.local.clusterId()} ${reason}`
     const send = async (to: string): Promise<void> => {

@@ -2,7 +2,7 @@
 
 import { dayMs } from '../../util/durations.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
-import type { TroubleTracker } from './troubles.ts'
+import { holdKey, type TroubleTracker } from './troubles.ts'
 
 /** The time between reminders. It is also how long an e-mail is retried. */
 const reminderIntervalMs = dayMs
@@ -43,6 +43,8 @@ export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boole
   const ageMs = last === null ? Infinity : getAgeMs(last, nowMs)
   if (ageMs < afterMs) return false
   const open = last?.open.map(({ key }) => key) ?? []
+  // During a hold, send only the daily reminder. Other troubles follow from the hold, or concern a clone.
+  if (open.includes(holdKey) && tracker.getState(holdKey) === 'present') return ageMs >= reminderIntervalMs
   if (open.length < troublesMax && tracker.listLasting().some((key) => !open.includes(key))) return true
   const states = open.map((key) => tracker.getState(key))
   // Troubles that end together get one e-mail.

@@ -176,7 +176,7 @@ export class Notifier {
   /** Makes one attempt for each address that is owed the notice. Returns the last error, or null. */
   async #deliver(notice: Notice): Promise<string | null> {
     const { listRecipients, logger, mail, metrics, readShopProfile } = this.#context
-    const content = renderNotice(notice, readShopProfile())
+    const content = { ...renderNotice(notice, readShopProfile()), isSentDespite: 'on-hold' as const }
     const recipients = listRecipients()
     let error: string | null = null
     for (const to of notice.owed) {

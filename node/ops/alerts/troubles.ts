@@ -14,6 +14,8 @@ const families: { readonly [kind in HealthIssue['kind']]?: string } = {
 }
 /** The key of whatever keeps orders from being committed. */
 export const waitingKey = 'waiting'
+/** The key of a hold. A hold never ends by itself, so its alert does not wait for `--alert-after`. */
+export const holdKey = 'on-hold'
 /** A trouble of the severity `info` must last this many times as long as others. */
 const slowFactor = 6
 /**
@@ -37,7 +39,7 @@ function join(texts: readonly (string | null)[]): string {
  */
 export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, seenBy: string): Trouble[] {
   const keyed = issues.flatMap((issue, position) => {
-    if (position === 0 && isWaiting) return [{ key: waitingKey, issue }]
+    if (position === 0 && isWaiting) return [{ key: issue.kind === holdKey ? holdKey : waitingKey, issue }]
     // An e-mail can't report that it was not sent.
     if (issue.kind === 'alerts-failing') return []
     const family = families[issue.kind] ?? issue.kind
@@ -142,6 +144,7 @@ export class TroubleTracker {
   }
 
   #thresholdMs(key: string): number {
+    if (key === holdKey) return 1
     const [kind = ''] = key.split(' ')
     return this.#afterMs * (isTroubleKind(kind) && troubleKinds[kind].severity === 'info' ? slowFactor : 1)
   }

@@ -83,9 +83,6 @@ export type BucketReport = z.infer<typeof bucketReportSchema>
 /** The report of a member with `--backup-to`. */
 export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })
 
-/** Since when some member has always been running. Of two histories, the older one keeps the shop. */
-export const historyHeartbeat = fields(heartbeatSchema, { runningSinceMs: index.optional() })
-
 const damageSchema = z.object({
   reason: text().max(300),
   /** The key of the damaged object, or null if something is missing. */

@@ -15,15 +15,14 @@ import { BucketProgress } from './bucket/progress.ts'
 import { TaskStates } from './bucket/tasks.ts'
 import { BucketWriter } from './bucket/writer.ts'
 import { BackupDamage } from './damage.ts'
-import { createRivalRows, recordFork } from './history/commands.ts'
-import { HistoryGuard, type CatchUpNote } from './history/guard.ts'
+import { createForkRows, recordFork } from './history/commands.ts'
+import { HistoryMonitor } from './history/monitor.ts'
 import {
   backupCartsRpc,
   backupOpenRpc,
   bucketHeartbeat,
   damageHeartbeat,
   directoryHeartbeat,
-  historyHeartbeat,
 } from './messages.ts'
 
 /** Where this node backs up to, if anywhere. */
@@ -44,16 +43,9 @@ export const backupModule = defineModule({
     eventsModule,
   ],
   meta: { rivals: { scope: 'voters', backup: false } },
-  rows: ({ meta }) => createRivalRows(meta),
-  local: { tables: [], meta: ['catch_up_due'] },
-  localRows: ({ meta }): { readonly catchUpNote: CatchUpNote } => ({
-    catchUpNote: {
-      get: () => meta.get('catch_up_due', false),
-      set: (isDue) => meta.set('catch_up_due', isDue),
-    },
-  }),
+  rows: ({ meta }) => createForkRows(meta),
   commands: [recordFork],
-  fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat, historyHeartbeat],
+  fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   digest: null,
   snapshotStats: {
@@ -92,9 +84,9 @@ export const backupModule = defineModule({
     })
     const createWriter = (settings: BucketSettings) => {
       const context = { ...core, ...services, ...settings, backups, backupDamage, progress, peers, tasks }
-      const historyGuard = new HistoryGuard(context)
-      const bucket = guardBucket(core, settings.bucket, () => historyGuard.publish())
-      return { historyGuard, bucketWriter: new BucketWriter({ ...context, bucket, historyGuard }) }
+      const historyMonitor = new HistoryMonitor(core, settings.bucket)
+      const bucket = guardBucket(core, settings.bucket, () => historyMonitor.publish())
+      return { historyMonitor, bucketWriter: new BucketWriter({ ...context, bucket, historyMonitor }) }
     }
     return {
       backups,

@@ -1,5 +1,6 @@
 import type { BacklogReport } from '../../core/cluster/backlog.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
+import type { HoldCause } from '../../core/cluster/timelines/hold-monitor.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
 import { formatDuration } from '../../util/durations.ts'
@@ -15,7 +16,7 @@ import type { SelfReport } from './event.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
-const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
+const blockingKinds = ['not-a-member', 'on-hold', 'no-majority', 'faulty-voter', 'electing'] as const
 /** Per-member issues that don't block orders, most severe first. */
 const memberIssueKinds = [
   'storage-failed',
@@ -86,6 +87,8 @@ export type HealthInput = {
   readonly isHandingOver?: boolean
   /** Why all reachable members reject this node, or null. */
   readonly refusal: string | null
+  /** Why the shop is on hold, or null. */
+  readonly hold?: HoldCause | null
   /** The primary, if this node knows one with a valid lease. */
   readonly primary: string | null
   /** The voters. On a non-voter, empty until it has heard from a primary since it started. */
@@ -118,6 +121,12 @@ export type HealthInput = {
 const underReplicatedThresholdMs = 60_000
 
 const recoveryRemedy = 'If their disks are lost, recover a survivor with souk recover.'
+const holdRemedy =
+  'To make this host the shop, stop all nodes and run souk recover here. For a test clone, add --copy.'
+const holdTexts = {
+  outdated: 'its backup has changes that this disk lacks',
+  moved: 'its data was last used on another machine',
+}
 
 const rankedKinds = Object.keys(troubleKinds)
 
@@ -173,12 +182,14 @@ function withPage(trouble: Trouble): HealthIssue {
 }
 
 function findBlockingIssue(input: HealthInput): HealthIssue {
-  const { self, isMember, isRemoved, isHandingOver = false, refusal, voters, eligible, fault } = input
+  const { self, isMember, isRemoved, isHandingOver = false, hold, refusal, voters, eligible, fault } = input
   if (isRemoved) {
     const remedy = isHandingOver ? `Keep ${self} running: it is handing over its carts.` : `Stop ${self}.`
     return blockingIssue('not-a-member', [self], `${self} was removed from the cluster`, remedy)
   }
   if (!isMember) return blockingIssue('not-a-member', [self], `${self} is in no cluster`, null)
+  if (hold)
+    return blockingIssue('on-hold', [], `the shop is on hold, because ${describeHold(hold)}`, holdRemedy)
   // The other members are up but reject this node. Suggest no remedy, since nothing needs to be started or
   // recovered.
   if (refusal !== null) return blockingIssue('not-a-member', [self], refusal, null)
@@ -196,6 +207,14 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
   const names = electorate.flatMap(({ node }) => node ?? [])
   const remedy = `If this persists, read the logs of ${formatList(names, 'and')}.`
   return blockingIssue('electing', names, `${count} and elect a primary`, remedy)
+}
+
+function describeHold(cause: HoldCause): string {
+  if (typeof cause === 'string') return holdTexts[cause]
+  const names = formatList(cause.staleNodes, 'and')
+  return cause.staleNodes.length === 1
+    ? `${names} was started from an old copy of its disk`
+    : `${names} were started from old copies of their disks`
 }
 
 function blockingIssue(

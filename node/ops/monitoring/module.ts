@@ -87,7 +87,9 @@ export const monitoringModule = defineModule({
     const eventMonitor = new EventMonitor({ ...core, clusterEvents, statsHistory })
     core.control.explainLostQuorum = () => {
       const { troubles, sentence, remedy } = status.health()
-      return troubles[0]?.kind === 'no-majority' ? `${sentence} ${remedy}` : null
+      return troubles[0]?.kind === 'no-majority' || troubles[0]?.kind === 'on-hold'
+        ? `${sentence} ${remedy}`
+        : null
     }
     return {
       cluster: createClusterApi(status, core),

@@ -160,6 +160,7 @@ export class StatusReporter {
       isRemoved: members.isRemoved(selfId),
       isHandingOver: members.isRemoved(selfId) && !this.#options.replication.isSettled(),
       refusal: members.refusal() ?? this.#options.links.explainIsolation(),
+      hold: this.#options.holdMonitor.findCause(),
       primary: this.#primaryAddress()?.node ?? null,
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),

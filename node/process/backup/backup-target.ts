@@ -62,7 +62,7 @@ export async function compareWithBackup(
   const reachIndex = survivor.committedIndex ?? 0
   const covered = toCovered(survivor, reachIndex)
   const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
-  return { reachIndex, clusters: {}, lacks, catchUp: async () => null }
+  return { reachIndex, clusters: {}, lacks, catchUp: null }
 }
 
 /**

@@ -4,7 +4,7 @@ import { type Stored, filterObjects, listObjects, type StoredTimeline } from '..
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { deleteSegments } from '../../ops/backup/bucket/log-pruning.ts'
 import { concurrentRequestsMax, isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
-import { BucketReader, selectNamed } from '../../ops/backup/bucket/reader.ts'
+import { BucketReader } from '../../ops/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../../ops/backup/bucket/retention.ts'
 import { belongsTo, formatName, listHistories, type History } from '../../ops/backup/history/histories.ts'
 import { replayTimeline, type ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
@@ -74,16 +74,14 @@ export async function discardTimeline(
   const timeline = timelines.find((one) => one.name.startsWith(cluster))
   if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
   const others = timelines.filter((one) => one !== timeline)
-  const live = selectNamed(others, null)
+  const live = others
     .filter((one) => one.origin === timeline.origin && listCompleteBackups(one).length > 0)
     .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
     .at(-1)
   if (live === undefined)
     throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)
-  const seemsLive =
-    timeline.cluster === live.cluster
-      ? selectNamed(timelines, null).includes(timeline)
-      : findSpan(timeline).endMs > findSpan(live).endMs
+  // Of two histories of one cluster, only a running node can say which is the shop.
+  const seemsLive = timeline.cluster === live.cluster || findSpan(timeline).endMs > findSpan(live).endMs
   const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(timeline.name)
   if (mayBeLive)
     throw new SoukError(

@@ -37,6 +37,14 @@ export const nodeFlags = {
     optional: true,
   },
   data: { value: 'DIR', help: 'directory of this node’s databases' },
+  'machine-id': {
+    value: 'TEXT',
+    help:
+      'id of this machine; a shop whose data was last used with other ids goes on hold ' +
+      '(default: the hardware’s UUID, if it can be read)',
+    schema: z.string().min(1).max(200),
+    optional: true,
+  },
   http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort },
   'admin-http': {
     value: 'HOST:PORT',

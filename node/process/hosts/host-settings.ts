@@ -9,6 +9,7 @@ import { isWildcard } from '../network/reachable.ts'
 const ownFlags: readonly string[] = [
   'name',
   'data',
+  'machine-id',
   'shop',
   'p2p-public',
   'node-url',

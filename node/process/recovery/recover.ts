@@ -1,4 +1,7 @@
-/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
+/**
+ * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has lost a majority
+ * of its voters for good, or that is on hold after a snapshot, a clone or a move.
+ */
 
 import type { MemberRecord } from '../../core/cluster/member.ts'
 import { mergeIndexes, skipAhead, type ClusterIndexes } from '../../core/cluster/timelines/timeline.ts'
@@ -10,7 +13,7 @@ import { forkTimeline, skipOrderNumbers } from '../../ops/backup/fork.ts'
 import { checkStopped, fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
 import type {
   BackupComparison,
-  ImageTarget,
+  CatchUpPorts,
   SurvivorPosition,
 } from '../../ops/backup/restore/bucket-catch-up.ts'
 import { holdOldOrders } from '../../ops/backup/restore/old-orders.ts'
@@ -18,7 +21,7 @@ import { applyRenumbered } from '../../ops/backup/restore/renumbering.ts'
 import type { ShopTimeline } from '../../shop/events/timeline.ts'
 import { formatOrderNumber } from '../../shop/orders/order-number.ts'
 import { recoverStock } from '../../shop/stock/recovery.ts'
-import type { Logger, Random } from '../../util/clock.ts'
+import type { Logger } from '../../util/clock.ts'
 import { SoukError, StorageError, assert } from '../../util/errors.ts'
 import { formatCount } from '../../util/format-count.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
@@ -196,12 +199,10 @@ function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Lo
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
 }
 
-type RecoveryPorts = {
-  readonly random: Random
+type RecoveryPorts = CatchUpPorts & {
   readonly logger: Logger
   /** Null if the shop has no `--backup-to`. */
   readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
-  readonly images: ImageTarget
   /** Looks for the other members, and stops them. Without it, they are known to be lost. */
   readonly takeover?: TakeoverPorts
 }
@@ -212,7 +213,7 @@ async function compare(
   { clusterId: cluster, hasOrders, committedIndex }: Survivor,
   ports: RecoveryPorts,
 ): Promise<BackupComparison & { readonly facts: readonly string[] }> {
-  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: async () => null }
+  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: null }
   if (ports.compare === null)
     return {
       ...none,
@@ -223,7 +224,9 @@ async function compare(
       origin: shop.timelines.origin()!,
       cluster,
       appliedIndex: shop.applied().index,
+      changedIndex: shop.lastChange().index,
       generations: shop.generations(),
+      signer: ports.takeover?.signer ?? null,
       committedIndex: hasOrders ? committedIndex : null,
       replaces: shop.timelines.current()?.replaces,
     })
@@ -346,7 +349,7 @@ function createMarker(
   // The bucket may have replaced entries that this node took for committed.
   const committedIndex = Math.min(
     Math.max(ownIndex, backup?.reachIndex ?? 0),
-    inspectSurvivor(stores).lastIndex,
+    Math.max(stores.log.lastIndex(), stores.shop.applied().index),
   )
   const replaces = mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 })
   return { from, to, member, hasOrders, committedIndex, isCopy, replaces }
@@ -368,6 +371,29 @@ function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): st
 }
 
 /**
+ * Returns the confirmation with which the operator says that the shop was only moved, or null if the data may
+ * lack something. The node must have stopped cleanly on its old machine, and the backup must have nothing more.
+ */
+function findMoveConfirmation(
+  { local }: RecoveryStores,
+  { clusterId, lastIndex, staleReason }: Survivor,
+  backup: BackupComparison | null,
+): string | null {
+  const { movedTo, stoppedAtIndex, laterHistories } = local.holdNote()
+  const isCurrent =
+    backup?.lacks.length === 0 && backup.reachIndex <= lastIndex && laterHistories.length === 0
+  const isCleanMove = movedTo !== null && stoppedAtIndex === lastIndex && staleReason === null
+  return isCurrent && isCleanMove ? `${clusterId.slice(0, confirmationDigits)}-moved` : null
+}
+
+/** Ends the hold of a shop that was moved. It keeps its cluster, its members and its numbers. */
+function confirmMove({ local }: RecoveryStores): string {
+  const note = local.holdNote()
+  local.setHoldNote({ ...note, machineId: note.movedTo, movedTo: null })
+  return 'The shop now belongs on this machine. Start its nodes, and never start those on the old machines.\n'
+}
+
+/**
  * Runs `souk recover` and returns its report.
  * @throws `needs-confirmation` unless `confirm` matches, or `conflict` while the shop still runs. Nothing is
  * changed in both cases.
@@ -384,6 +410,8 @@ export async function runRecovery(
   // A copy shows what is on this disk, and an unfinished recovery has made its choice.
   const backup =
     unfinished !== null || isCopy ? null : await compareAfterFencing(stores, survivor, { confirm, to }, ports)
+  const move = findMoveConfirmation(stores, survivor, backup)
+  if (move !== null && confirm === move) return confirmMove(stores)
   const facts = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.facts ?? [])]
     .map((line) => `  ${line}\n`)
     .join('')
@@ -394,13 +422,17 @@ export async function runRecovery(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; ` +
         `nothing was changed.\n${facts}${seePage('troubles/quorum-lost')}\n` +
+        (move === null
+          ? ''
+          : 'This node stopped cleanly on another machine. If you have moved the shop, and it has not run ' +
+            `there since, keep its numbers and its members with --confirm ${move}\n`) +
         (isCopy
           ? `To turn this directory into a copy, repeat with --confirm ${expected}`
           : 'Only when the others are lost permanently: stop whatever is left of ' +
             `them, then repeat with --confirm ${expected}`),
     )
   try {
-    const damage = (await backup?.catchUp(stores.log, ports.images)) ?? null
+    const { damage = null, addCarts } = (await backup?.catchUp?.(stores, ports)) ?? {}
     const shortfall =
       damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
     if (shortfall !== null && !isWithoutBackup)
@@ -411,10 +443,12 @@ export async function runRecovery(
     const marker =
       unfinished ?? createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, to)
     recover(stores, marker, ports)
+    const cartNotes = (await addCarts?.()) ?? []
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
       `recovered as cluster ${marker.to}, with ${orders}:\n${facts}` +
       (shortfall === null ? '' : `${shortfall}.\n`) +
+      cartNotes.map((note) => `Some carts stay as old as this disk: ${note}.\n`).join('') +
       listRenumbered(stores).join('') +
       listNextSteps(stores, marker)
     )

@@ -194,19 +194,6 @@ export class CartService {
   }
 
   /**
-   * Merges a replica from a backup into this node's.
-   * @throws `disk-full`, `too-large`
-   */
-  async mergeCopy(
-    user: UserId,
-    copy: { hash: string; state: Uint8Array; edits: readonly Uint8Array[] },
-  ): Promise<void> {
-    if (this.#context.stores.local.isErased(user) || this.#store.peekHash(user) === copy.hash) return
-    const state = this.#store.load(copy.state, copy.edits).encode()
-    await this.#store.update(user, ({ document }) => void document.merge(state))
-  }
-
-  /**
    * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result, which
    * starts the expiry of the notice about items that a merge added.
    * @throws `no-home`

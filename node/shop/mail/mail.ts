@@ -39,8 +39,8 @@ export type Mail = {
   readonly html: string
   readonly attachments: readonly Attachment[]
   readonly documents?: readonly MailDocument[]
-  /** Set on the one e-mail that a replaced cluster may send: it tells the owners that it has stopped. */
-  readonly isLastNotice?: boolean
+  /** Set on the alert that tells the owners that the shop was replaced or is on hold, and sends nothing else. */
+  readonly isSentDespite?: 'replaced' | 'on-hold'
 }
 
 /**

@@ -8,7 +8,7 @@ import { application } from '../../../node/modules.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { SmtpClient } from '../../../node/shop/mail/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'
-import { BehindBackupError, StaleDataError } from '../../../node/util/errors.ts'
+import { StaleDataError } from '../../../node/util/errors.ts'
 import {
   createIncarnationId,
   type IncarnationId,
@@ -135,6 +135,8 @@ export class Host {
     NodeOptions,
     'gatewayPorts' | 'hasPaymentPage' | 'https' | 'readSharedSettings' | 'extensionCode'
   > = {}
+  /** `--machine-id`, from the next start on. */
+  machineId: string | null
   /** The version that it reports, from the next start on. */
   release = '1.0.0'
   /** Turns a process into another release before it starts, by changing its rules. */
@@ -145,7 +147,8 @@ export class Host {
   diskThrottleMs = 0
   /** The share of its disk that it reports as free. */
   freeDiskShare = 0.5
-  #disks = 1
+  /** How many disks it has had. It determines the member id, so a clone must take the original's number. */
+  diskCount = 1
   /** Whether a graceful stop is in progress. A start requested meanwhile is deferred until it ends. */
   #stopping = false
   #startsAgain = false
@@ -157,16 +160,17 @@ export class Host {
     this.nodeConfig = options.nodeConfig
     this.name = options.nodeConfig.node
     this.keys = options.keys
+    this.machineId = `machine of ${this.name}`
   }
 
   /** The member id, which changes when the disk is wiped. */
   get id(): MemberId {
-    return this.#idOfDisk(this.#disks)
+    return this.#idOfDisk(this.diskCount)
   }
 
   /** Every member id that this host has had. */
   get ids(): MemberId[] {
-    return Array.from({ length: this.#disks }, (_, index) => this.#idOfDisk(index + 1))
+    return Array.from({ length: this.diskCount }, (_, index) => this.#idOfDisk(index + 1))
   }
 
   #idOfDisk(number: number): MemberId {
@@ -247,6 +251,7 @@ export class Host {
     const replica = new SoukNode({
       nodeConfig: this.nodeConfig,
       release: this.release,
+      machineId: this.machineId,
       clock,
       random: processRandom.fork('replica'),
       transport,
@@ -377,7 +382,7 @@ export class Host {
     this.#flushed = new Map()
     this.images = new MemoryImageStorage()
     this.caches.files.clear()
-    this.#disks += 1
+    this.diskCount += 1
     this.isRemoved = false
     this.nodeConfig = { ...this.nodeConfig, join }
     this.isRolledBack = false
@@ -409,11 +414,6 @@ export class Host {
 
   #fatal(clock: SimClock, error: unknown): void {
     if (error instanceof StaleDataError) this.kill()
-    else if (error instanceof BehindBackupError)
-      clock.timer(1, () => {
-        this.kill()
-        this.start()
-      })
     else this.#failed(clock, error)
   }
 

@@ -1,13 +1,17 @@
-/** Mutants in which a snapshot, a clone or a takeover mixes or loses a history. */
+/** Mutants in which a snapshot, a clone or a takeover loses an order, repeats a number, or closes the shop. */
 
+import { HoldMonitor } from '../../../node/core/cluster/timelines/hold-monitor.ts'
+import { Hold } from '../../../node/core/cluster/timelines/hold.ts'
+import { LocalDatabase } from '../../../node/core/state/local.ts'
+import * as keys from '../../../node/ops/backup/bucket/keys.ts'
 import * as retention from '../../../node/ops/backup/bucket/retention.ts'
-import * as catchUp from '../../../node/ops/backup/history/catch-up.ts'
-import * as histories from '../../../node/ops/backup/history/histories.ts'
+import * as fork from '../../../node/ops/backup/fork.ts'
+import { HistoryMonitor } from '../../../node/ops/backup/history/monitor.ts'
 import * as signsOfLife from '../../../node/ops/backup/history/signs-of-life.ts'
 import * as takeover from '../../../node/ops/backup/history/takeover.ts'
 import * as generations from '../../../node/util/generations.ts'
 import { runHostCopies, type CopyFault } from '../faults/host-copies.ts'
-import { mutate } from './mutations.ts'
+import { mutate, withOverrides } from './mutations.ts'
 import { toScenario } from './rescue-mutants.ts'
 import type { Mutant } from './simulation.ts'
 
@@ -15,42 +19,88 @@ function after(...chosen: CopyFault[]): Mutant['scenario'] {
   return toScenario(async (seed) => (await runHostCopies(seed, { chosen })).violations)
 }
 
-/** Mutants that break P29. */
+const noHold = /P29: .* timed out waiting until (the shop is on hold|the primary steps down)/
+const hold = Hold.prototype
+
+/** Mutants that break P28 and P29. */
 export const historyMutants: readonly Mutant[] = [
-  ...(['snapshot', 'snapshot of one host of three', 'snapshot, with a late bucket'] as const).map(
-    (fault) => ({
-      name: `nobody catches up after a ${fault}`,
-      scenario: after(fault),
-      violation: /P29: (.* was given twice|the shop lacks a confirmed order|.* has caught up)/,
-      apply: () => mutate(catchUp, 'planCatchUp', () => null),
-    }),
-  ),
+  ...(
+    [
+      'snapshot on the same machines',
+      'snapshot whose bucket responds late',
+      'snapshot of one host of three, and a recovery',
+    ] as const
+  ).map((fault) => ({
+    name: `a node ignores later changes in the bucket after a ${fault}`,
+    scenario: after(fault),
+    violation: noHold,
+    apply: () => mutate(hold, 'missingIndex', () => 0),
+  })),
+  {
+    name: 'a node does not notice that its clock has jumped',
+    scenario: after('snapshot with memory'),
+    violation: noHold,
+    apply: () => {
+      const checked = new WeakSet<Hold>()
+      mutate(hold, 'check', async function (check, read) {
+        await check(checked.has(this) ? async () => [] : read)
+        checked.add(this)
+      })
+    },
+  },
+  {
+    name: 'a node does not remember its machine',
+    scenario: after('move of all hosts'),
+    violation: noHold,
+    apply: () => mutate(LocalDatabase.prototype, 'holdNote', (read) => ({ ...read(), machineId: null })),
+  },
+  {
+    name: 'a moved node is not accepted by the other members',
+    scenario: after('move of one host of three'),
+    violation: /P29: .*(the moved host belongs on its machine|the shop does not sell)/,
+    apply: () =>
+      mutate(hold, 'acceptMachine', function (accept) {
+        if (!this.isMoved) accept()
+      }),
+  },
+  {
+    name: 'the status ignores members whose disks are old',
+    scenario: after('snapshots of three different moments'),
+    violation: noHold,
+    apply: () =>
+      mutate(HoldMonitor.prototype, 'findCause', (find) => (typeof find() === 'string' ? find() : null)),
+  },
+  {
+    name: 'an object without a signature puts the shop on hold',
+    scenario: after('restart after a burglar has written to the bucket'),
+    violation: /P29: the shop is on hold/,
+    apply: () => mutate(keys, 'isSigned', () => true),
+  },
+  {
+    name: 'a running shop does not record that it has seen a clone',
+    scenario: after('clone without a machine id'),
+    violation: /P29: the shop is on hold/,
+    apply: () => mutate(HistoryMonitor.prototype, 'recordForks', async () => undefined),
+  },
+  {
+    name: 'a recovery skips no order numbers',
+    scenario: after('snapshot on the same machines'),
+    violation: /P29: S-\d+ was given twice/,
+    apply: () =>
+      mutate(fork, 'forkTimeline', (forkTimeline, tables, timeline) => {
+        const skipTo = () => undefined
+        forkTimeline(withOverrides(tables, { orders: withOverrides(tables.orders, { skipTo }) }), timeline)
+      }),
+  },
   {
     name: 'terms have no generation',
-    scenario: after('deleted clone'),
+    scenario: after('clone without a machine id'),
     violation: /P29: /,
     apply: () => mutate(generations, 'extendGenerations', () => []),
   },
   {
-    name: 'a restore takes the history that has started last',
-    scenario: after('deleted clone'),
-    violation: /P29: a restore has other orders/,
-    apply: () =>
-      mutate(
-        histories,
-        'chooseHistory',
-        (choose, all) => all.find((one) => one !== choose(all)) ?? choose(all),
-      ),
-  },
-  {
-    name: 'a clone ignores the original',
-    scenario: after('forgotten clone'),
-    violation: /P29: .* the clone has stepped back/,
-    apply: () => mutate(histories, 'stops', () => false),
-  },
-  {
     name: 'retention deletes the other history',
-    scenario: after('snapshot, without the bucket'),
+    scenario: after('snapshot that sells while its bucket is down'),
     violation: /P29: the last copy of an order was deleted/,
     apply: () =>
       mutate(retention, 'findExpired', (find, input) => {

@@ -63,7 +63,7 @@ export const rescueMutants: readonly Mutant[] = [
         reachIndex: 0,
         clusters: {},
         lacks: [],
-        catchUp: async () => null,
+        catchUp: null,
       })),
   },
   {

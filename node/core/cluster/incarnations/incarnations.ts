@@ -12,7 +12,9 @@ import type { Dependencies } from '../dependencies.ts'
 import type { heartbeatTopic } from '../messages.ts'
 import { isRolledBack } from './rollback-detection.ts'
 
-const remedy = `empty it and let it join the cluster again as a new member. ${seePage('troubles/lost-disk')}`
+const remedy =
+  'if the other hosts are selling, empty it and let it join the cluster again as a new member. If all hosts ' +
+  `were booted from snapshots, run souk recover on one that still runs. ${seePage('troubles/lost-disk')}`
 
 const diskFullRetryDelayMs = 10_000
 /** A peer that has missed more elections than this is judged by the other side alone. */
@@ -28,6 +30,8 @@ type PeerIncarnations = {
 }
 
 type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
+  /** Returns whether this node knows a primary, and so belongs to a running shop. */
+  readonly hasPrimary: () => boolean
   /** Called when this node's data directory turns out to be stale and must not be used again. */
   readonly onRollback: (reason: string) => void
 }
@@ -107,7 +111,8 @@ export class IncarnationTracker {
 
   /**
    * Checks a handshake for a rollback of the peer or of this node.
-   * @throws `forbidden` if either data directory is stale, or if they hold two histories.
+   * @throws `forbidden` if either data directory is stale, or if they hold two histories. A stale directory
+   * is named as `staleMember` in the error's data.
    */
   admit({ id, hello }: PeerInfo): void {
     if (this.#hasForked(hello))
@@ -118,18 +123,25 @@ export class IncarnationTracker {
       )
     const known = this.#knownIncarnation(id)
     if (known !== null && isRolledBack(known, hello))
-      throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`)
+      throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`, {
+        staleMember: id,
+      })
     const { log, shop } = this.#options.stores
     if (hello.knows === null || log.hasIncarnation(hello.knows)) return this.#checkNoClone(id, hello)
     const reason =
       `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ` + remedy
     // Believe that this node's data directory is stale only if a member says so: a non-member could forge the
     // claim.
-    if (shop.members.all().some((member) => member.id === id)) {
+    const isMember = shop.members.all().some((member) => member.id === id)
+    // A node of a running shop stops only for a peer that has a primary too. A peer without one may be a
+    // clone, or the last host with a newer disk. Neither may close a shop that is selling.
+    if (isMember && (hello.hasPrimary === true || !this.#options.hasPrimary())) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
     }
-    throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
+    throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`, {
+      staleMember: this.#options.selfId,
+    })
   }
 
   /** A fresh clone looks like a restart, except that the original is still there, and keeps its place. */

@@ -9,7 +9,7 @@ import type { Timeline } from './timeline.ts'
 
 /** How long a check that found no fencing record permits output. */
 const checkLifetimeMs = 10_000
-/** How long output waits for a check. */
+/** How long output and elections wait for a check. A backup that is down must not keep the shop closed. */
 export const checkTimeoutMs = 5_000
 /**
  * How often the primary checks although it has nothing to send. Storage providers charge per request, but a
@@ -24,9 +24,9 @@ export type FencingSigner = {
 }
 
 /** Why a cluster may cause no effect outside itself. */
-export type OutputRefusal = 'copy' | 'replaced'
+export type OutputRefusal = 'copy' | 'replaced' | 'on-hold'
 
-type FenceOptions = Dependencies<'primaryTracker' | 'stores'> & { readonly signer: FencingSigner }
+type FenceOptions = Dependencies<'hold' | 'primaryTracker' | 'stores'> & { readonly signer: FencingSigner }
 
 function toSignedText({ cluster, replaces }: Omit<FencingRecord, 'signatures'>): string {
   return JSON.stringify([cluster, replaces])
@@ -43,7 +43,7 @@ export function signFencingRecord(
 
 /**
  * Decides whether this cluster may act on the outside world. A copy never may. Any other cluster may until it
- * sees a fencing record that names it and is signed with its secret.
+ * sees a fencing record that names it and is signed with its secret, unless its data is old or was moved.
  */
 export class TimelineFence {
   readonly #options: FenceOptions
@@ -53,7 +53,7 @@ export class TimelineFence {
   #isChecked = false
   #startedAtMs = Infinity
   /** Emitted once, with the proof for the other members. The node must stop for good. */
-  readonly replaced = new Emitter<[reason: string, record: FencingRecord | null]>()
+  readonly replaced = new Emitter<[reason: string, record: FencingRecord]>()
   /** Reads the storage that this cluster shares with its successors, and passes each record to `observe`. */
   checkStorage: (() => Promise<void>) | null = null
 
@@ -62,29 +62,26 @@ export class TimelineFence {
   }
 
   start(): void {
-    const { clock, primaryTracker, selfId } = this.#options
+    const { clock, hold, primaryTracker, selfId } = this.#options
     this.#startedAtMs = clock.monotonicMs()
-    void this.permit()
-    every(clock, pollIntervalMs, () => {
-      if ((primaryTracker.primary()?.id ?? selfId) !== selfId) return
-      this.#checkedUntilMs = -Infinity
-      void this.permit()
+    hold.changed.on(() => {
+      if (hold.isCheckDue()) this.#checkNow()
     })
+    this.#checkNow()
+    every(clock, pollIntervalMs, () => {
+      if ((primaryTracker.primary()?.id ?? selfId) === selfId) this.#checkNow()
+    })
+  }
+
+  #checkNow(): void {
+    this.#checkedUntilMs = -Infinity
+    void this.permit()
   }
 
   /** Whether this process has had reason to take its cluster for the live one. */
   get wasLive(): boolean {
     const runMs = this.#options.clock.monotonicMs() - this.#startedAtMs
     return this.#isChecked || runMs > 6 * pollIntervalMs
-  }
-
-  /**
-   * Returns whether this node may run from an old snapshot, because it has started within `waitMs`, and its
-   * storage has not responded since. A job should wait: any change now would fork the history.
-   */
-  mayBeOutdated(waitMs: number): boolean {
-    if (this.checkStorage === null || this.#isChecked || this.isCopy()) return false
-    return this.#options.clock.monotonicMs() - this.#startedAtMs < waitMs
   }
 
   /** Returns whether this cluster was restored or recovered as a copy. */
@@ -107,20 +104,17 @@ export class TimelineFence {
   /** Emits `replaced` if the record is authentic and names this cluster. It may come from anywhere. */
   observe(record: FencingRecord): void {
     const own = this.#options.stores.log.identity().clusterId
-    if (own === null || !record.replaces.includes(own) || !this.isAuthentic(record)) return
-    this.retire(
+    // Ignore this cluster's own record. After a forced takeover, that record names this cluster too, because
+    // the command has read the bucket again after it wrote the record.
+    if (own === null || record.cluster === own || this.#isReplaced) return
+    if (!record.replaces.includes(own) || !this.isAuthentic(record)) return
+    this.#isReplaced = true
+    this.replaced.emit(
       `cluster ${own} was replaced: cluster ${record.cluster} has taken over, by a restore or a recovery. ` +
         'Keep this directory until you have compared it with that cluster. ' +
         seePage('troubles/replaced-cluster'),
       record,
     )
-  }
-
-  /** Stops this node for good, because another cluster or another history of this one is the live one. */
-  retire(reason: string, record: FencingRecord | null = null): void {
-    if (this.#isReplaced) return
-    this.#isReplaced = true
-    this.replaced.emit(reason, record)
   }
 
   /**
@@ -131,9 +125,11 @@ export class TimelineFence {
   async permit(): Promise<OutputRefusal | null> {
     if (this.isCopy()) return 'copy'
     if (this.#isReplaced) return 'replaced'
-    if (this.checkStorage !== null && this.#options.clock.monotonicMs() >= this.#checkedUntilMs)
+    const { clock, hold } = this.#options
+    if (this.checkStorage !== null && clock.monotonicMs() >= this.#checkedUntilMs)
       await (this.#check ??= this.#runCheck(this.checkStorage).finally(() => (this.#check = null)))
-    return this.#isReplaced ? 'replaced' : null
+    if (this.#isReplaced) return 'replaced'
+    return hold.mayLead() ? null : 'on-hold'
   }
 
   async #runCheck(checkStorage: () => Promise<void>): Promise<void> {

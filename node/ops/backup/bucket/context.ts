@@ -8,7 +8,7 @@ import type { LogIndex } from '../../../util/ids.ts'
 import { pause } from '../../../util/timing.ts'
 import type { BackupService } from '../backups.ts'
 import type { BackupDamage } from '../damage.ts'
-import type { HistoryGuard } from '../history/guard.ts'
+import type { HistoryMonitor } from '../history/monitor.ts'
 import { createKey, type WriterId } from './keys.ts'
 import type { BucketPeers } from './peers.ts'
 import type { BucketSettings } from './port.ts'
@@ -29,7 +29,7 @@ export type BucketContext = Core<AccountRows> &
     readonly images: Pick<ImageService, 'file'>
     readonly imageInventory: ImageInventory
     readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
-    readonly historyGuard: HistoryGuard
+    readonly historyMonitor: HistoryMonitor
   }
 
 /** Returns the timeline of a node that has applied the start of its log. */

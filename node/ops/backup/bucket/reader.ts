@@ -2,7 +2,7 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { chooseHistory, formatName, type History } from '../history/histories.ts'
+import { formatName, type History } from '../history/histories.ts'
 import {
   listObjects,
   describeEncryption,
@@ -133,13 +133,9 @@ export function listClusters(
   return Object.fromEntries([...records, ...timelines].map(({ cluster }) => [cluster, 0]))
 }
 
-/** Returns the histories that `--cluster` may mean. A cluster's id means its own one, if that is clear. */
+/** Returns the histories whose name or cluster id begins with `start`, which is the value of `--cluster`. */
 export function selectNamed<One extends History>(histories: readonly One[], start: string | null): One[] {
-  const named = histories.filter(({ cluster, name }) =>
-    [cluster, name].some((id) => id.startsWith(start ?? '')),
-  )
-  const clusters = Map.groupBy(named, ({ cluster }) => cluster)
-  return named.filter((one) => (chooseHistory(clusters.get(one.cluster)!) ?? one) === one)
+  return histories.filter(({ cluster, name }) => [cluster, name].some((id) => id.startsWith(start ?? '')))
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   listDistinct,
   listHistories,
   selectHistory,
+  splitHistories,
   type History,
 } from '../history/histories.ts'
 import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
@@ -44,7 +45,7 @@ const tickMs = 1_000
 const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
-/** After a fork, the other side saves its last changes before it stops. The status should show them soon. */
+/** Another history's record precedes its changes. List often for a while, so that the status shows them soon. */
 const afterFork = { durationMs: 60_000, listingIntervalMs: 10_000 }
 /** How long a shutdown waits for the bucket. A shop with one host is closed meanwhile. */
 const flushTimeoutMs = 3_000
@@ -149,7 +150,7 @@ export class BucketWriter {
     const isDetached = this.#log.isDetached()
     // Another writer has skipped entries since the listing.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
-    const hasJustForked = nowMs - this.#context.historyGuard.forkedAtMs < afterFork.durationMs
+    const hasJustForked = nowMs - this.#context.historyMonitor.foundOtherAtMs < afterFork.durationMs
     const intervalMsMax = hasJustForked ? afterFork.listingIntervalMs : listingIntervalMsMax
     const isListingDue =
       !isListed || isDetached || hasNewGap || nowMs - listedAtMs >= Math.min(everyMs, intervalMsMax)
@@ -216,8 +217,13 @@ export class BucketWriter {
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, abandoned } = listing
     peers.reportAbandoned(abandoned.map(({ name }) => name))
-    if (!own.history.some(({ isWhole, key }) => isWhole && isSigned(key, signer)))
-      await this.#context.historyGuard.publish({ isLost: true }).catch(ignoreExpected)
+    // A starting node trusts a change only if a signed record names the generation of that change.
+    const { shop } = this.#context.stores
+    const sinceIndex = shop.generations().findLast(({ index }) => index <= expectedIndex)?.index ?? 0
+    if (
+      !own.history.some(({ index, isWhole, key }) => index >= sinceIndex && isWhole && isSigned(key, signer))
+    )
+      await this.#context.historyMonitor.publish({ isLost: true }).catch(ignoreExpected)
     const complete = listCompleteBackups(own)
     const newest = complete.at(-1)
     const reach = newest === undefined ? null : findReach(own, newest)
@@ -242,7 +248,7 @@ export class BucketWriter {
 
   /** @throws `conflict` if writing would hide another shop, or mix two histories of this one. */
   async #listShop(): Promise<ShopListing> {
-    const { bucket, backups, historyGuard, raftDriver, stores } = this.#context
+    const { bucket, backups, historyMonitor, raftDriver, stores } = this.#context
     const id = getTimelineId(this.#context)
     // Without a primary, fail before the requests.
     await backups.catchUp()
@@ -257,7 +263,7 @@ export class BucketWriter {
     checkEncryption(related, ownImages)
     const whole = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
     const others = related.filter((timeline) => timeline !== whole)
-    const histories = listDistinct(await historyGuard.compare(whole))
+    const histories = listDistinct(await splitHistories(bucket, whole))
     const otherHistories = await listHistories(bucket, others)
     await backups.catchUp()
     const generations = stores.shop.generations()
@@ -280,8 +286,10 @@ export class BucketWriter {
           'restore from the bucket, or choose another prefix',
       )
     const { replaces } = stores.shop.timelines.current() ?? {}
+    const forks = histories.filter((one) => hasOwnChanges(one, generations)).map(nameByGeneration)
+    await historyMonitor.recordForks(forks)
     const abandoned = [
-      ...histories.filter((one) => hasOwnChanges(one, generations)).map(nameByGeneration),
+      ...forks,
       ...otherHistories.filter((one) => isAbandoned(one, replaces) || isSideHistory(one, generations)),
     ]
     const ownObjects = new Set(listObjects(selected))

@@ -1,13 +1,13 @@
-/** Divides the objects of a cluster into its histories, and decides which one is the shop's. */
+/** Divides the objects of a cluster into its histories. */
 
 import { z } from 'zod'
 import {
   findForkIndex,
   findGeneration,
+  generationIdSchema,
   generationsSchema,
   type Generations,
 } from '../../../util/generations.ts'
-import type { LogIndex } from '../../../util/ids.ts'
 import {
   filterObjects,
   listObjects,
@@ -19,20 +19,23 @@ import {
 } from '../bucket/keys.ts'
 import { decodeObject } from '../bucket/objects.ts'
 import type { Bucket } from '../bucket/port.ts'
-import { findLastChange, findSpan } from '../bucket/retention.ts'
-import { historiesMax, rivalSchema, type Rival } from './rival.ts'
+import { findLastChange } from '../bucket/retention.ts'
 
-/** A cluster that runs stops its clone within this time. */
-const noticeMsMax = 60_000
+/** The most histories of one cluster that are told apart, and that a history remembers. */
+export const historiesMax = 100
 /** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */
 const recordSizeBytesMax = 128 * 1024
 
 const recordSchema = z.object({
   generations: generationsSchema,
-  rivals: z.array(rivalSchema).max(historiesMax).readonly(),
+  /** The other histories that this history has seen, each named by its last generation. */
+  rivals: z
+    .array(z.object({ id: generationIdSchema }))
+    .max(historiesMax)
+    .readonly(),
 })
 /** The content of a history record. */
-export type HistoryRecord = z.infer<typeof recordSchema>
+type HistoryRecord = z.infer<typeof recordSchema>
 
 /** The objects of one history. Those before a fork are the very same objects in both histories. */
 export type History = StoredTimeline &
@@ -111,54 +114,10 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }
 
-/** Returns the index of a history's last change. A decision about a rival counts before it is shipped. */
-function findEnd(history: History): LogIndex {
-  const { record, generations } = history
-  const hasDecided = record !== null && record.index > generations.at(-1)!.index
-  return Math.max(findLastChange(history), hasDecided ? record.index : 0)
-}
-
 /** Returns whether a history has changes after its fork from another. */
 export function hasOwnChanges(history: History, other: Generations): boolean {
   const foreign = filterObjects(history, ({ stamp }) => !belongsTo(other, stamp))
   return findLastChange(foreign) > findForkIndex(history.generations, other)
-}
-
-/** Returns what one history has decided about another: nothing if it has not seen that one. */
-export function listDecisions(one: HistoryRecord, about: Generations): Rival[] {
-  const forkIndex = findForkIndex(one.generations, about)
-  const own = about.filter((generation) => generation.index > forkIndex || generation === about.at(-1))
-  return one.rivals.filter((rival) => own.some(({ id }) => id === rival.id))
-}
-
-/** Returns whether one history has told another to stop. */
-export function stops(one: HistoryRecord, other: HistoryRecord): boolean {
-  return listDecisions(one, other.generations).some(({ mustStop }) => mustStop)
-}
-
-/** Returns whether a history has seen another, which was gone by then, and so could not have stopped it. */
-function hasOutlived(one: History, other: History): boolean {
-  if (listDecisions(one, other.generations).length === 0) return false
-  const { endMs } = findSpan(other)
-  return endMs < one.record!.startedAtMs || endMs + noticeMsMax < findSpan(one).endMs
-}
-
-/** Returns a negative number if `one` is the shop rather than `other`, and 0 if nothing tells. */
-function compareHistories(one: History, other: History): number {
-  const rank = (own: History, rival: History): number =>
-    stops(own, rival) ? 2 : Number(hasOutlived(own, rival))
-  const difference = rank(other, one) - rank(one, other)
-  if (difference !== 0 || rank(one, other) > 0) return difference
-  return one.record!.startedAtMs - other.record!.startedAtMs
-}
-
-/**
- * Returns the history that is the shop's, or null if only an operator can tell. One that has stopped the
- * other wins, then one that has outlived the other, and then the one that started first.
- */
-export function chooseHistory(histories: readonly History[]): History | null {
-  const wins = (one: History) => histories.every((other) => other === one || compareHistories(one, other) < 0)
-  return histories.find(wins) ?? null
 }
 
 /**
@@ -169,7 +128,7 @@ export function listDistinct(histories: readonly History[]): History[] {
   const kept = new Set(histories)
   // Of two with the same changes, the one with the newer carts stays.
   for (const one of histories.toSorted((left, right) => findBackupTimeMs(left) - findBackupTimeMs(right))) {
-    const end = findEnd(one)
+    const end = findLastChange(one)
     const covers = (other: History): boolean =>
       other !== one && end <= findForkIndex(one.generations, other.generations)
     if (kept.values().some(covers)) kept.delete(one)

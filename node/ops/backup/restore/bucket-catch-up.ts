@@ -1,44 +1,65 @@
-/** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
+/**
+ * Adds what only the bucket has to the node from which `souk recover` makes a new cluster. No other code brings
+ * a node up to date from the bucket.
+ */
 
+import type { FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import { isDamaged } from '../../../core/log/checksums.ts'
 import type { LogStore } from '../../../core/log/store.ts'
+import type { LogEntry } from '../../../core/raft/types.ts'
 import { needsOldRules } from '../../../core/state/entry.ts'
+import type { ShopStores } from '../../../modules.ts'
+import type { Random } from '../../../util/clock.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
-import { SoukError } from '../../../util/errors.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
+import { findCartList } from '../bucket/backup-plan.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
-import type { TimelineId } from '../bucket/keys.ts'
-import { extendLog, listBucket } from '../bucket/listing.ts'
+import { isSigned, type StoredImage, type TimelineId } from '../bucket/keys.ts'
+import { listBucket } from '../bucket/listing.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
-import {
-  dateHistories,
-  BucketReader,
-  describeTimeline,
-  listClusters,
-  readSegments,
-} from '../bucket/reader.ts'
-import { findReach, isAbandoned } from '../bucket/retention.ts'
-import { appendCommitted } from '../history/catch-up.ts'
-import { chooseHistory, hasOwnChanges, listHistories, stops, type History } from '../history/histories.ts'
+import { BucketReader, dateHistories, describeTimeline, listClusters, readSegments } from '../bucket/reader.ts'
+import { findLastChange, findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
+import type { Backup } from '../file.ts'
+import { hasOwnChanges, listHistories, type History } from '../history/histories.ts'
+import { applyDifferential } from './bucket-carts.ts'
+import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
+import { holdOldOrders } from './old-orders.ts'
+import { restoreCarts, snapshotChunks } from './restore.ts'
 
 /** A surviving node, as far as a comparison with its backup needs it. */
 export type SurvivorPosition = TimelineId & {
   readonly appliedIndex: LogIndex
+  /** The last applied entry that is a change. Later ones are no-ops and housekeeping, and can be given up. */
+  readonly changedIndex: LogIndex
   /** The generations of the applied entries. */
   readonly generations: Generations
   /** The last entry of its log that is known to be committed, or null if it does not store the log. */
   readonly committedIndex: LogIndex | null
   /** What its cluster has replaced. */
   readonly replaces: ClusterIndexes | undefined
+  /** The cluster secret, or null if the command has none. */
+  readonly signer: FencingSigner | null
 }
 
-/** Where a recovery stores images. */
-export type ImageTarget = {
-  has(name: ImageName): boolean
-  store(name: ImageName, file: Uint8Array): void
+/** What catching up depends on. */
+export type CatchUpPorts = Pick<ReplayPorts, 'createFile'> & {
+  readonly random: Random
+  readonly images: { has(name: ImageName): boolean; store(name: ImageName, file: Uint8Array): void }
+}
+
+/** An object that can't be read, and the last committed entry before it. */
+type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
+
+type CatchUpResult = {
+  /** The damage that has ended the catching up before `reachIndex`, or null. */
+  readonly damage: LogDamage | null
+  /** Merges the backup's carts, once the orders are applied. Resolves with the reasons why some are missing. */
+  readonly addCarts?: () => Promise<string[]>
 }
 
 /** What the shop's backup has that a survivor lacks. */
@@ -47,17 +68,21 @@ export type BackupComparison = {
   readonly reachIndex: LogIndex
   /** The other clusters of the shop that the backup knows. */
   readonly clusters: ClusterIndexes
-  /** One line for each history that goes beyond the survivor's: its own cluster's, or a later one's. */
+  /** One line for each history that has changes which `catchUp` can't add. */
   readonly lacks: readonly string[]
-  /**
-   * Appends the entries through `reachIndex`, and stores the missing images. Returns damage that ends it
-   * early.
-   */
-  catchUp(log: LogStore, images: ImageTarget): Promise<LogDamage | null>
+  /** Stores the missing images, and the entries through `reachIndex`. Null if the backup can add nothing. */
+  readonly catchUp: ((stores: ShopStores, ports: CatchUpPorts) => Promise<CatchUpResult>) | null
 }
 
-/** An object that can't be read, and the last committed entry before it. */
-export type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
+/** How a survivor gets to the end of the history that continues it. */
+type Plan = {
+  readonly history: History
+  /** The last committed entry that the survivor shares with the history. */
+  readonly sharedIndex: LogIndex
+  /** Whether the newest full backup must replace the survivor's rows before the segments can follow. */
+  readonly needsBackup: boolean
+  readonly reachIndex: LogIndex
+}
 
 /** Returns what a backup may have without being a reason to restore it instead. Earlier clusters are none. */
 export function toCovered(
@@ -68,6 +93,143 @@ export function toCovered(
 }
 
 /**
+ * Prefers the segments alone. The listing has only those since the newest full backup, so an older survivor
+ * needs that backup. So does a survivor that has applied entries of its own, such as the no-op of an election
+ * while its bucket was down.
+ */
+function planCatchUp(history: History, survivor: SurvivorPosition, committedIndex: LogIndex): Plan {
+  const { appliedIndex, generations, signer } = survivor
+  const forkIndex = findForkIndex(generations, history.generations)
+  const hasForked = forkIndex < appliedIndex
+  const sharedIndex = hasForked ? forkIndex : committedIndex
+  const byLog = hasForked ? sharedIndex : findReach(history, { index: sharedIndex, atMs: 0 }).index
+  const backup = listCompleteBackups(history).at(-1)
+  // Never replace the survivor's rows with a backup that somebody without the secret may have planted.
+  const isTrusted = backup !== undefined && (signer === null || isSigned(backup.key, signer))
+  const byBackup = isTrusted && byLog < findLastChange(history) ? findReach(history, backup).index : 0
+  return { history, sharedIndex, needsBackup: byBackup > byLog, reachIndex: Math.max(byLog, byBackup) }
+}
+
+/** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
+function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
+  // Compare the data too, because two histories can have the same term at the same index.
+  const first = entries.findIndex(({ index, term, data }) => {
+    const [own] = log.entries(index, index, 0)
+    return own?.term !== term || (own.data !== data && !isDamaged(own))
+  })
+  if (first < 0) return
+  const append = entries.slice(first)
+  const { index } = append[0]!
+  const { term } = append.at(-1)!
+  log.persist({
+    hardState: term > log.hardState().term ? { term, vote: null } : null,
+    truncateFrom: index <= log.lastIndex() ? index : null,
+    append,
+  })
+}
+
+/**
+ * Passes the history's entries after `afterIndex` to `store`. The survivor has those through `knownIndex`
+ * already, so the bucket may lack them. Returns the damage that ends the entries early, or null.
+ */
+async function copyEntries(
+  reader: BucketReader,
+  { history, reachIndex }: Plan,
+  { afterIndex, knownIndex = afterIndex }: { readonly afterIndex: LogIndex; readonly knownIndex?: LogIndex },
+  store: (entries: readonly LogEntry[]) => void,
+): Promise<LogDamage | null> {
+  // A survivor that has gone its own way is beyond the last shared entry. The segments don't continue its log.
+  if (reachIndex <= afterIndex) return null
+  let index = afterIndex
+  let description = 'the bucket has changed'
+  const needed = history.log.filter(({ from, through }) => through > index && from <= reachIndex)
+  for await (const { from, through, entries } of readSegments(reader, needed)) {
+    if (typeof entries === 'string') description = entries
+    else if (from <= Math.max(index, knownIndex) + 1 && through > index) {
+      const fresh = entries.slice(Math.max(0, index + 1 - from))
+      const old = fresh.find(needsOldRules)
+      if (old !== undefined) throw new SoukError('conflict', describeOldSegment(old.index))
+      store(fresh)
+      index = through
+    }
+  }
+  const reached = Math.max(index, knownIndex)
+  return reached < reachIndex ? { description, reachIndex: reached } : null
+}
+
+/** Replaces `shop.db` with that of a full backup, as a follower installs a snapshot, and empties the log. */
+async function installBackup({ log, shop }: ShopStores, backup: Backup): Promise<void> {
+  const sink = shop.receive('full', true)
+  try {
+    for (const bytes of snapshotChunks(backup)) await sink.write(bytes)
+    await sink.install(() => {
+      const { index, term, config } = shop.applied()
+      shop.flush()
+      log.rewindTo(index, term, config)
+    })
+  } finally {
+    await sink.abandon()
+  }
+}
+
+async function catchUpHistory(
+  reader: BucketReader,
+  plan: Plan,
+  stores: ShopStores,
+  ports: CatchUpPorts,
+): Promise<CatchUpResult> {
+  const { history: timeline, sharedIndex, needsBackup } = plan
+  const { log, shop } = stores
+  const manifest = listCompleteBackups(timeline).at(-1)
+  const hasNewerCarts = manifest && (findCartList(timeline, manifest) ?? manifest).index > sharedIndex
+  const full =
+    needsBackup || hasNewerCarts ? await downloadBackup({ reader, timeline }, [manifest!], ports) : null
+  if (needsBackup) {
+    if (typeof full === 'string') return { damage: { description: full, reachIndex: sharedIndex } }
+    // A backup that is older than the survivor's rows may replace them only if intact segments lead beyond them.
+    const damage = await copyEntries(reader, plan, { afterIndex: manifest!.index }, () => undefined)
+    if (damage !== null && damage.reachIndex <= sharedIndex)
+      return { damage: { ...damage, reachIndex: sharedIndex } }
+    await installBackup(stores, full!.backup)
+  }
+  const { index, term, config } = shop.applied()
+  // An earlier attempt may have been interrupted between installing the backup and emptying the log.
+  if (!log.covers({ index, term })) log.rewindTo(index, term, config)
+  // Start at the applied index, so that entries which the survivor only infers to be committed are compared too.
+  const range = { afterIndex: index, knownIndex: needsBackup ? index : sharedIndex }
+  const damage = await copyEntries(reader, plan, range, (entries) => appendCommitted(log, entries))
+  const addCarts = async (): Promise<string[]> => {
+    if (full === null || typeof full === 'string') return full === null ? [] : [full]
+    const notes: string[] = []
+    const onDamage = (note: string): void => void notes.push(note)
+    try {
+      const index = damage?.reachIndex ?? plan.reachIndex
+      const { backup, cartsIndex } = await applyDifferential(full, { reader, timeline, index, onDamage })
+      restoreCarts(stores, backup, cartsIndex, ports.random)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      onDamage(error.message)
+    }
+    // The backup's carts may have pending orders, which need a review too.
+    holdOldOrders(stores)
+    return notes
+  }
+  return { damage, addCarts }
+}
+
+async function copyImages(reader: BucketReader, all: readonly StoredImage[], { images }: CatchUpPorts) {
+  const missing = Map.groupBy(
+    all.filter(({ name }) => !images.has(name)),
+    ({ name }) => name,
+  )
+  await mapConcurrently(missing, concurrentRequestsMax, async ([name, copies]) => {
+    // Skip a damaged image. The status names an image that is in use and that no member has.
+    const file = await reader.read(copies)
+    if (typeof file !== 'string') images.store(name, file)
+  })
+}
+
+/**
  * Compares a survivor with the bucket. It changes neither.
  * @throws `storage-failed`
  */
@@ -75,7 +237,7 @@ export async function compareWithBucket(
   bucket: Bucket,
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
-  const { origin, cluster, appliedIndex, committedIndex, generations } = survivor
+  const { origin, cluster, changedIndex, committedIndex, generations } = survivor
   const listing = await listBucket(bucket, { withDeleted: true })
   const records = listRecords(await readFencingRecords(bucket, origin))
   const histories = await listHistories(
@@ -83,54 +245,31 @@ export async function compareWithBucket(
     listing.timelines.filter((timeline) => timeline.origin === origin),
   )
   const related = dateHistories(histories, records).kept
-  const continues = (one: History): boolean =>
-    one.cluster === cluster && appliedIndex <= findForkIndex(generations, one.generations)
-  const chosen = chooseHistory(related.filter(continues)) ?? undefined
-  const own = chosen && (await extendLog(bucket, chosen, appliedIndex))
-  const isLacked = (one: History): boolean => {
-    if (one.cluster !== cluster || one === chosen) return isAbandoned(one, covered)
-    return hasOwnChanges(one, own?.generations ?? generations) && !(own !== undefined && stops(own, one))
-  }
-  const reachIndex =
-    own === undefined || committedIndex === null
-      ? (committedIndex ?? 0)
-      : findReach(own, { index: committedIndex, atMs: 0 }).index
-  const covered = toCovered(survivor, reachIndex)
-  const reader = new BucketReader(bucket)
-  const catchUpLog = async (log: LogStore): Promise<LogDamage | null> => {
-    // What the survivor only infers to be committed is compared too.
-    let index = appliedIndex
-    const needed = (own?.log ?? []).filter(({ from, through }) => through > index && from <= reachIndex)
-    let damage = 'the bucket has changed'
-    for await (const { from, through, entries } of readSegments(reader, needed)) {
-      if (typeof entries === 'string') damage = entries
-      else if (from <= Math.max(index, committedIndex!) + 1 && through > index) {
-        const fresh = entries.slice(Math.max(0, index + 1 - from))
-        const old = fresh.find(needsOldRules)
-        if (old !== undefined) throw new SoukError('conflict', describeOldSegment(old.index))
-        appendCommitted(log, fresh)
-        index = through
-      }
-    }
-    const reached = Math.max(index, committedIndex!)
-    return reached < reachIndex ? { description: damage, reachIndex: reached } : null
-  }
+  const continuations = related.filter(
+    (one) => one.cluster === cluster && changedIndex <= findForkIndex(generations, one.generations),
+  )
+  // If two histories continue the survivor, only the operator can choose, with `souk restore --cluster`.
+  const own = continuations.length === 1 ? continuations[0] : undefined
+  const plan =
+    own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
+  const reachIndex = plan?.reachIndex ?? committedIndex ?? 0
+  const isLacked = (one: History): boolean =>
+    one.cluster !== cluster || one === own
+      ? isAbandoned(one, toCovered(survivor, reachIndex))
+      : hasOwnChanges(one, own?.generations ?? generations) ||
+        (continuations.includes(one) && findLastChange(one) > reachIndex)
   return {
     reachIndex,
     clusters: listClusters(histories, records),
     lacks: related.filter(isLacked).map((timeline) => describeTimeline(timeline, records)),
-    async catchUp(log, images) {
-      const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))
-      await mapConcurrently(
-        Map.groupBy(missing, ({ name }) => name),
-        concurrentRequestsMax,
-        async ([name, copies]) => {
-          // The status names an image that is in use and that no member has.
-          const file = await reader.read(copies)
-          if (typeof file !== 'string') images.store(name, file)
-        },
+    async catchUp(stores, ports) {
+      const reader = new BucketReader(bucket)
+      await copyImages(
+        reader,
+        listing.images.filter((image) => image.origin === origin),
+        ports,
       )
-      return committedIndex === null ? null : await catchUpLog(log)
+      return plan === null ? { damage: null } : await catchUpHistory(reader, plan, stores, ports)
     },
   }
 }

@@ -40,11 +40,11 @@ type Replay = {
 /** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
 type Base = { readonly backup: Backup; readonly images: readonly ImageName[]; readonly cartsIndex: LogIndex }
 
-/** Returns a full backup, or a text that names its damage. */
-async function download(
-  { reader, timeline }: Replay,
+/** Downloads the full backup with these copies of a manifest. Returns it, or a text that names its damage. */
+export async function downloadBackup(
+  { reader, timeline }: Pick<Replay, 'reader' | 'timeline'>,
   manifests: Stored<'full'>[],
-  ports: ReplayPorts,
+  ports: Pick<ReplayPorts, 'createFile'>,
 ): Promise<Base | string> {
   const manifest = await reader.read(manifests)
   if (typeof manifest === 'string') return manifest
@@ -77,7 +77,7 @@ async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
   let damage = `${reader.locate(formatStem(timeline, 'full', {}))}* is missing`
   const backups = [...Map.groupBy(candidates.toReversed(), ({ upload }) => upload).values()]
   for (const manifests of backups) {
-    const base = await download(replay, manifests, ports)
+    const base = await downloadBackup(replay, manifests, ports)
     if (typeof base !== 'string') return base
     damage = base
     if (manifests !== backups.at(-1)) onDamage(damage)

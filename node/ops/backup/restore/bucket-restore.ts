@@ -36,7 +36,7 @@ import {
 } from '../bucket/reader.ts'
 import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Summary } from '../file.ts'
-import { formatName, isSideHistory, listHistories, stops, type History } from '../history/histories.ts'
+import { formatName, isSideHistory, listHistories, type History } from '../history/histories.ts'
 import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
@@ -400,19 +400,9 @@ export async function restoreFromBucket(
     `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
   const listReplaced = () => listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
-  // An erasure that somebody has tried out on a clone must not be repeated in the shop.
-  const isShop = (one: History): boolean =>
-    one.name === target.name || !timelines.some((other) => stops(other, one))
   try {
-    const restore = new Restore(
-      bucket,
-      { ...listing, timelines: [...new Set([target, ...kept])].filter(isShop) },
-      choice,
-      {
-        ...ports,
-        listReplaced,
-      },
-    )
+    const timelines = [...new Set([target, ...kept])]
+    const restore = new Restore(bucket, { ...listing, timelines }, choice, { ...ports, listReplaced })
     const restored = await restore.run(target, head)
     const { shop } = restored.stores
     const covered = shop.timelines.current()!.replaces

@@ -95,12 +95,18 @@ export function finishRestore(
   holdOldOrders(stores)
 }
 
-function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
+/** Yields the compressed pieces of the backup's `shop.db`. */
+export function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
   for (const { kind, bytes } of parts()) if (kind === 'shop') yield bytes
 }
 
-function restoreCarts(
-  { local, shop }: RestoringStores,
+/**
+ * Adds a backup's carts to `local.db`, and merges them with the carts that are there. The backup's carts are
+ * at least as new as the log entry `cartsIndex`.
+ * @throws `disk-full`, or `too-large` if a merged cart exceeds the size limit.
+ */
+export function restoreCarts(
+  { local, shop }: Pick<ShopStores, 'local' | 'shop'>,
   { carts }: Backup,
   cartsIndex: LogIndex,
   random: Random,
@@ -113,7 +119,11 @@ function restoreCarts(
       own.reduce((one, other) => mergeCartRows(one, other, random)),
     )
     local.transaction(() => {
-      for (const row of rows) local.carts.put(isBought(row) ? clearCartRow(row, random) : row)
+      for (const row of rows.filter(({ user }) => !local.isErased(user))) {
+        const restored = isBought(row) ? clearCartRow(row, random) : row
+        const own = local.carts.content(row.user)
+        local.carts.put(own === null ? restored : mergeCartRows({ ...row, ...own }, restored, random))
+      }
     })
   }
 }

@@ -10,10 +10,11 @@ const batchMax = 20
 
 /** While this node is the primary, cancels the orders that are unpaid after their deadline. */
 export function expireUnpaidOrders(context: OrderContext): void {
-  const { clusterTime, fence, log, shop } = context
+  const { clusterTime, hold, log, shop } = context
   const expireDue = async (): Promise<void> => {
-    // The payment may be among the changes that only the backup has.
-    while (log.mayRunJobs() && !fence.mayBeOutdated(hourMs)) {
+    // Wait up to an hour for a backup that has not responded since the start. If this node runs from an old
+    // snapshot, the backup may have the payment of an order that looks unpaid here.
+    while (log.mayRunJobs() && !hold.isCheckDue(hourMs)) {
       const due = shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax)
       const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
       if (!expired.includes(true)) return

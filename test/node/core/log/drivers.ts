@@ -9,6 +9,7 @@ import type { LogEntry, RaftMessage } from '../../../../node/core/raft/types.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores, type Stores } from '../../../../node/core/state/databases.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
+import { Emitter } from '../../../../node/util/emitter.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
@@ -92,6 +93,7 @@ export class DriverNode {
       logger: silent,
       metrics: this.metrics,
       oldestRead: () => null,
+      hold: { mayLead: () => true, changed: new Emitter() },
       fatal: (error) => {
         this.failure = error
       },

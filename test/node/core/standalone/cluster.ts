@@ -78,6 +78,7 @@ export class CounterCluster {
     const node = new ClusterNode(application, {
       nodeConfig: { ...sharedConfig, ...own, eligible: voterAddresses.includes(p2p) },
       release,
+      machineId: null,
       limits: { logEntriesMax, logStepEntriesMax: 5, snapshotChunkSizeBytes: 64 * 1024 },
       clock,
       random,

@@ -17,6 +17,8 @@ import {
 } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
 import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 
 /** Waits until the bucket has all changes. */
@@ -65,6 +67,17 @@ export async function addPoster(cluster: SimulatedCluster): Promise<ImageName> {
   const images = [{ src: formatImageUrl({ name, ...size }), alt: '' }]
   await cluster.changeCatalog(replace('poster', { images, variants: [variant('POSTER', 100)] }))
   return name
+}
+
+/** Copies a host's disk. Returns the function that boots the host from that copy, without its later images. */
+export function takeSnapshot(host: Host): () => void {
+  const disk = host.image()
+  return () => {
+    host.kill()
+    host.restore(disk)
+    host.images = new MemoryImageStorage()
+    host.start()
+  }
 }
 
 /** Restores in memory, until the end of the test. */

@@ -16,6 +16,7 @@ import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-s
 import type { Logger, Random } from '../../../../node/util/clock.ts'
 import { StorageError, isSoukError } from '../../../../node/util/errors.ts'
 import type { ClusterId, MemberId } from '../../../../node/util/ids.ts'
+import { memoryReplayPorts } from '../../../fixtures/buckets.ts'
 import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
 import {
   clusterId,
@@ -36,7 +37,8 @@ import {
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
-const ports = { random, logger, compare: null, images: { has: () => true, store: () => undefined } }
+const { createFile } = memoryReplayPorts
+const ports = { createFile, random, logger, compare: null, images: { has: () => true, store: () => undefined } }
 const recovered = '07'.repeat(16) as ClusterId
 const confirmation = clusterId.slice(0, 8)
 

@@ -1,0 +1,66 @@
+import type { LogIndex } from '../../../util/ids.ts'
+import { quorumSize } from '../../raft/quorum.ts'
+import type { Dependencies } from '../dependencies.ts'
+
+/**
+ * Why the shop is on hold.
+ *
+ * - `outdated`: the backup has changes that all live voters lack.
+ * - `moved`: the data of all live voters was last used on other machines.
+ * - `staleNodes`: the names of voters whose disks are old copies, and without which there is no majority.
+ */
+export type HoldCause = 'outdated' | 'moved' | { readonly staleNodes: readonly string[] }
+
+type HoldMonitorOptions = Dependencies<'failureDetector' | 'hold' | 'members' | 'primaryTracker' | 'stores'>
+
+/** Exchanges the nodes' evidence for a hold by heartbeat, and derives whether the whole shop is on hold. */
+export class HoldMonitor {
+  readonly #options: HoldMonitorOptions
+
+  constructor(options: HoldMonitorOptions) {
+    const { failureDetector, hold, primaryTracker, selfId } = options
+    this.#options = options
+    failureDetector.report(() => {
+      const missingIndex = this.#findMissingIndex()
+      return { ...(missingIndex > 0 && { missingIndex }), ...(hold.isMoved && { isMoved: true }) }
+    })
+    failureDetector.received.on(({ isMoved, isStale }, from) => {
+      hold.setStale(from, isStale === true)
+      // A member that is still on its own machine has accepted this node's handshake. So this node is one
+      // replaced host of a running shop, and not part of a clone of all hosts.
+      if (isMoved !== true && isStale !== true) hold.acceptMachine()
+    })
+    primaryTracker.changed.on((primary) => {
+      if (primary !== null && primary.id !== selfId) hold.notePrimary()
+    })
+  }
+
+  /**
+   * Returns why only `souk recover` can give this shop a primary, or null. It is null while too few voters are
+   * alive to tell, because a voter that is down may have the current data.
+   */
+  findCause(): HoldCause | null {
+    const { failureDetector, hold, members, primaryTracker } = this.#options
+    const voters = primaryTracker.voters()
+    if (primaryTracker.primaryForClients() !== null || voters.length === 0) return null
+    const live = voters.filter((id) => failureDetector.alive(id))
+    if (live.length >= quorumSize(voters.length)) {
+      const reports = live.map((id) => failureDetector.lastHeartbeat(id))
+      if (reports.every((report) => report?.missingIndex !== undefined)) return 'outdated'
+      return reports.every((report) => report?.isMoved === true) ? 'moved' : null
+    }
+    const stale = hold.staleMembers.filter((id) => voters.includes(id))
+    return stale.length === 0 ? null : { staleNodes: stale.flatMap((id) => members.get(id)?.node ?? []) }
+  }
+
+  /**
+   * Returns the index of a change that this node lacks, or 0. Without a primary, it also counts what the other
+   * voters have found. This node may not reach the backup, or may not have restarted when they did.
+   */
+  #findMissingIndex(): LogIndex {
+    const { failureDetector, hold, primaryTracker, stores } = this.#options
+    const voters = primaryTracker.primary() === null ? primaryTracker.voters() : []
+    const reported = voters.map((id) => failureDetector.lastHeartbeat(id)?.missingIndex ?? 0)
+    return hold.missingIndex() || (reported.find((index) => index > stores.log.lastIndex()) ?? 0)
+  }
+}

@@ -1,0 +1,134 @@
+import type { StoredHistory } from '../../../core/state/hold-note.ts'
+import type { Core } from '../../../core/wiring.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { every } from '../../../util/timing.ts'
+import { FencingExchange } from '../bucket/fencing.ts'
+import { createKey, filterObjects, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
+import { listChangesAfter, parseListing } from '../bucket/listing.ts'
+import { encodeBlock, encodeObject } from '../bucket/objects.ts'
+import type { Bucket, ListedObject } from '../bucket/port.ts'
+import { findLastChange } from '../bucket/retention.ts'
+import { recordFork, type ForkRows } from './commands.ts'
+import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
+import { replyToProbes } from './signs-of-life.ts'
+
+/** How often a node looks for a jump of its clock, and asks again if its bucket has not responded yet. */
+const retryIntervalMs = 1_000
+
+/**
+ * Connects a node to what its bucket says about the shop. It finds fencing records, tells the node's `Hold`
+ * whether the bucket has later changes, and publishes the record of this node's history. It never changes the
+ * node's data. See README.md.
+ */
+export class HistoryMonitor {
+  readonly #core: Core<ForkRows>
+  readonly #bucket: Bucket
+  readonly #fencing: FencingExchange
+  /** The upload of the record for the generation that begins at `index`. */
+  #published: { readonly index: LogIndex; readonly done: Promise<void> } | null = null
+  #otherRecordKeys = new Set<string>()
+  /** The monotonic time at which this node last found a new record of another history. */
+  foundOtherAtMs = -Infinity
+
+  constructor(core: Core<ForkRows>, bucket: Bucket) {
+    this.#core = core
+    this.#bucket = bucket
+    this.#fencing = new FencingExchange(core, bucket)
+    core.fence.checkStorage = () => this.#check()
+    core.hold.requireBackupCheck()
+  }
+
+  start(): void {
+    const { clock, fence, hold } = this.#core
+    every(clock, retryIntervalMs, () => {
+      if (hold.isCheckDue()) void fence.permit()
+    })
+  }
+
+  /** Makes one request, and a few more if the comparison for the hold is due. */
+  async #check(): Promise<void> {
+    const { hold, log, raftDriver, stores } = this.#core
+    if (stores.shop.clusterId() === null) return
+    const listing = this.#fencing.check()
+    const records = listing.then((objects) => this.#listRecords(objects))
+    await Promise.all([records, hold.check(() => this.#readLaterHistories(records))])
+    if (raftDriver.isStopped) return
+    const others = (await records).filter(({ stamp }) => !belongsTo(stores.shop.generations(), stamp))
+    const keys = new Set(others.map(({ key }) => key))
+    if (!keys.isSubsetOf(this.#otherRecordKeys)) this.foundOtherAtMs = this.#core.clock.monotonicMs()
+    this.#otherRecordKeys = keys
+    // Ignore a failure here, because the writer reports a bucket that can't be written.
+    if (log.isPrimary()) await replyToProbes(this.#bucket, await listing).catch(ignoreExpected)
+  }
+
+  /** Returns this cluster's signed history records among the objects of the fencing folder. */
+  async #listRecords(objects: readonly ListedObject[]): Promise<Stored<'history'>[]> {
+    const { signer, stores } = this.#core
+    const { timelines } = await parseListing(this.#bucket, objects)
+    const own = timelines.find(({ cluster }) => cluster === stores.shop.clusterId())
+    return own?.history.filter(({ key }) => isSigned(key, signer)) ?? []
+  }
+
+  /**
+   * Returns the histories that have a change after this node's last one. Only objects that the cluster secret
+   * has signed count, so somebody who has only the bucket's key can't put the shop on hold.
+   */
+  async #readLaterHistories(records: Promise<Stored<'history'>[]>): Promise<StoredHistory[]> {
+    const { signer, stores } = this.#core
+    const { index } = stores.shop.lastChange()
+    const listed = await listChangesAfter(this.#bucket, this.#getId(), index)
+    const signed = filterObjects(listed, ({ key }) => isSigned(key, signer))
+    if (findLastChange(signed) <= index) return []
+    const histories = await splitHistories(this.#bucket, { ...signed, history: await records })
+    const all = histories.flatMap(({ generations, record }) => (record === null ? [] : [generations]))
+    // Select each history's objects again, without those whose record is missing. Otherwise deleting the
+    // record of another history would make its changes look like this shop's.
+    return [stores.shop.generations(), ...all].map((generations) => ({
+      generations,
+      changedIndex: findLastChange(selectHistory(signed, generations)),
+    }))
+  }
+
+  #getId() {
+    const { shop } = this.#core.stores
+    return { origin: shop.timelines.origin()!, cluster: shop.clusterId()! }
+  }
+
+  /**
+   * Records in the log that this running shop has seen other histories of its cluster. See `recordFork`.
+   * @throws `no-primary`
+   */
+  async recordForks(others: readonly History[]): Promise<void> {
+    const { hold, log, stores } = this.#core
+    for (const { name } of others) {
+      // A node that has not been compared with the bucket yet may be the old copy itself.
+      if (hold.isCheckDue() || !hold.mayLead()) return
+      if (!stores.shop.otherHistories.list().some(({ id }) => id === name))
+        await log.submit(recordFork, { history: name }, { waitLocal: true })
+    }
+  }
+
+  /**
+   * Makes sure that the bucket has the record of this history, which must precede its other objects. With
+   * `isLost`, it uploads the record again.
+   * @throws `storage-failed`
+   */
+  async publish({ isLost = false } = {}): Promise<void> {
+    const { clock, random, signer, stores } = this.#core
+    const generations = stores.shop.generations()
+    const index = generations.at(-1)?.index
+    if (index === undefined) return
+    if (this.#published?.index !== index || isLost) {
+      const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
+      const stem = formatStem({ ...this.#getId(), writtenBy: generations }, 'history', fields)
+      const bytes = encodeObject([encodeBlock([{ generations, rivals: stores.shop.otherHistories.list() }])])
+      this.#published = { index, done: this.#bucket.put(createKey(stem, bytes, random, signer), bytes) }
+    }
+    const published = this.#published
+    await published.done.catch((error: unknown) => {
+      if (this.#published === published) this.#published = null
+      throw error
+    })
+  }
+}

@@ -1,0 +1,121 @@
+/** How the bucket keeps two histories apart, and how a takeover stops the shop. */
+
+import { expect, test } from 'vitest'
+import { createKey, formatStem } from '../../../../node/ops/backup/bucket/keys.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
+import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
+import { splitHistories } from '../../../../node/ops/backup/history/histories.ts'
+import { fenceShop } from '../../../../node/ops/backup/history/takeover.ts'
+import { extendGenerations, findForkIndex } from '../../../../node/util/generations.ts'
+import type { ClusterId } from '../../../../node/util/ids.ts'
+import { SimKeyring } from '../../../sim/machines/network.ts'
+import { listKeys, restore, sell, sellAndCopy, startShop, takeSnapshot } from './bucket-shop.ts'
+
+test.for([
+  ['a1 b5', 'a1 b5', Infinity],
+  ['a1', 'a1 b5', 4],
+  ['a1 b5', 'a1 c7', 4],
+  ['a1 b5 c7 d9', 'c7 e8', 7],
+  ['a1', 'c7 d9', 6],
+] as const)('%s and %s agree through %d', ([one, other, index]) => {
+  const parse = (text: string) => text.split(' ').map((word) => ({ id: word[0]!, index: Number(word[1]) }))
+  expect(findForkIndex(parse(one), parse(other))).toBe(index)
+  expect(findForkIndex(parse(other), parse(one))).toBe(index)
+})
+
+test('two upgrades of a log without generations fork at the earlier one', () => {
+  const upgrade = (index: number, data: string) => extendGenerations([], [{ index, kind: 'noop', data }])
+  expect(findForkIndex(upgrade(50, 'a'), upgrade(90, 'b'))).toBe(49)
+})
+
+test('a planted record that unpacks to more than any real one is not parsed', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const list = async () => (await listBucket(bucket)).timelines[0]!
+  const generations = [{ id: 'f'.repeat(16), index: 0 }]
+  const stem = formatStem({ ...(await list()), writtenBy: generations }, 'history', {
+    index: 9,
+    startedAtMs: 0,
+  })
+  const bytes = encodeObject([encodeBlock([{ generations, rivals: [], padding: ' '.repeat(1e6) }])])
+  await bucket.put(createKey(stem, bytes, cluster.random), bytes)
+  expect(await splitHistories(bucket, await list())).toHaveLength(1)
+})
+
+/** Lets a shop sell from a snapshot while its bucket is down, and waits until it has recorded the other history. */
+async function forkShop() {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const boot = takeSnapshot(host)
+  boot()
+  await sellAndCopy(cluster)
+  const otherRecords = listKeys(bucket, 'history')
+  bucket.findFault = () => 'down'
+  boot()
+  await sell(cluster)
+  bucket.findFault = () => null
+  await cluster.poll('it has recorded the fork', () => host.stores.shop.otherHistories.list().length > 0)
+  await sellAndCopy(cluster)
+  return { cluster, bucket, host, otherRecords }
+}
+
+test('a restore of a bucket with two histories asks which one to take', async () => {
+  const { bucket } = await forkShop()
+  await expect(restore(bucket)).rejects.toThrow(/choose one with --cluster ID:\n  history .+\n  history /)
+})
+
+test('a known history that has lost its record stays out of a restore', async () => {
+  const { bucket, otherRecords } = await forkShop()
+  for (const key of otherRecords) await bucket.delete(key)
+  expect((await restore(bucket)).orders).toBe(2)
+})
+
+test('deleting the records of all histories does not put a shop on hold', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const boot = takeSnapshot(host)
+  boot()
+  for (let count = 0; count < 5; count += 1) await sellAndCopy(cluster)
+  bucket.findFault = () => 'down'
+  boot()
+  await sell(cluster)
+  host.kill()
+  for (const key of listKeys(bucket, 'history')) await bucket.delete(key)
+  bucket.findFault = () => null
+  host.start()
+  expect((await sell(cluster)).status).toBe('placed')
+})
+
+test('members refuse a second process of a member that still runs', async () => {
+  const { cluster } = await startShop(3)
+  await cluster.runFor(2_000)
+  const { incarnations, transport } = cluster.primary!.parts
+  const { id, hello } = transport.connected()[0]!
+  const end = { lastTerm: 99, lastIndex: 99 }
+  const clone = { id, hello: { ...hello, ...end, starts: hello.starts + 1, incarnation: 'clone' as never } }
+  expect(() => incarnations.admit(clone)).toThrow('is this host a clone?')
+  cluster.host(id).kill({ dark: true })
+  await cluster.runFor(3_000)
+  incarnations.admit(clone)
+})
+
+test.for([null, ['another']])('a takeover with the secret %s says that it stops nobody', async (keys) => {
+  const { cluster, bucket } = await startShop(1)
+  const origin = cluster.primary!.stores.shop.clusterId()!
+  const reported: string[] = []
+  const fencing = fenceShop(
+    { origin, members: [] },
+    { id: 'f'.repeat(32) as ClusterId, replaces: { [origin]: 0 } },
+    {
+      bucket,
+      random: cluster.random,
+      sleep: (delayMs) => cluster.sleep(delayMs),
+      isListening: async () => false,
+      askShop: async () => 'https://shop.test',
+      signer: keys && new SimKeyring(keys),
+      isForced: true,
+      report: (line) => void reported.push(line),
+    },
+  )
+  expect(await cluster.run(fencing)).toBe(false)
+  expect(reported).toEqual([expect.stringMatching(/can’t stop old hosts with.* secret/)])
+})

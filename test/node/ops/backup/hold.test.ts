@@ -1,0 +1,345 @@
+// @module-tag quick
+
+/**
+ * A shop whose data is old or a copy goes on hold, and `souk recover` ends the hold (P29). The first test runs
+ * each story of the simulator once. The other tests check what those stories don't.
+ */
+
+import { describe, expect, test } from 'vitest'
+import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { hourMs, minuteMs } from '../../../../node/util/durations.ts'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { seed } from '../../../harness/settings.ts'
+import { isOnHold } from '../../../sim/faults/copied-shop.ts'
+import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import {
+  addPoster,
+  listKeys,
+  sell,
+  sellAndCopy,
+  startShop,
+  takeSnapshot,
+  waitForCopy,
+} from './bucket-shop.ts'
+
+function waitForHold(cluster: SimulatedCluster): Promise<void> {
+  return cluster.poll('the shop is on hold', () => cluster.up.every(isOnHold))
+}
+
+/** Stops the only host, recovers it, and waits until it is the primary again. Returns the report. */
+async function recover(
+  cluster: SimulatedCluster,
+  options: Parameters<typeof recoverHost>[2],
+): Promise<string> {
+  const host = cluster.host('n1')
+  await cluster.run(host.stop())
+  const report = await recoverHost(cluster, host, options)
+  host.start()
+  await cluster.waitFor('the host is the primary', () => cluster.primary === host)
+  return report
+}
+
+function startOnOtherMachine(host: Host): void {
+  host.machineId = `other ${host.machineId}`
+  host.start()
+}
+
+test.for(Object.keys(copyFaults) as CopyFault[])(
+  'no order is lost and no number is repeated after this fault: %s',
+  { tags: 'scale' },
+  async (fault) => {
+    expect((await runHostCopies(seed, { chosen: [fault] })).violations).toEqual([])
+  },
+)
+
+describe('a host that boots from a snapshot', () => {
+  test('names souk recover in its status, and stays ready for shoppers', async () => {
+    const { cluster } = await startShop(1)
+    const host = cluster.primary!
+    const boot = takeSnapshot(host)
+    await sellAndCopy(cluster)
+    boot()
+    await waitForHold(cluster)
+    expect(host.api.cluster.view().condition).toMatchObject({
+      state: 'waiting',
+      sentence:
+        'Orders are waiting: the shop is on hold, because its backup has changes that this disk lacks.',
+      remedy: expect.stringContaining('souk recover'),
+    })
+    expect(host.api.cluster.ready().ready).toBe(true)
+  })
+
+  test('sends one alert at once, and no heartbeat to the monitor', { tags: 'scale' }, async () => {
+    const { cluster } = await startShop(1)
+    const { network } = cluster
+    const host = cluster.primary!
+    network.hasSmtp = () => true
+    const addresses = { senderAddress: 'shop@sim.test', merchantAddress: 'owner@sim.test' }
+    await cluster.run(host.api.settings.update(mailSetting, () => addresses))
+    const boot = takeSnapshot(host)
+    await sellAndCopy(cluster)
+    host.kill()
+    let heartbeatCount = 0
+    host.heartbeatUrl = 'https://monitor.test/ping'
+    network.receivers.set(host.heartbeatUrl, () => ({ status: 200, text: `${(heartbeatCount += 1)}` }))
+    const mailCount = network.mailServer.mails.length
+    const listSubjects = () => network.mailServer.mails.slice(mailCount).map(({ subject }) => subject)
+    boot()
+    await cluster.poll('the owner has an alert', () => listSubjects().length > 0)
+    await cluster.fastForward(90 * minuteMs)
+    expect(listSubjects()).toEqual([
+      expect.stringContaining('Alert: Orders are waiting: the shop is on hold'),
+    ])
+    expect(heartbeatCount).toBe(0)
+  })
+
+  test('goes on hold although the later segment is damaged', async () => {
+    const { cluster, bucket } = await startShop(1)
+    const boot = takeSnapshot(cluster.primary!)
+    await sellAndCopy(cluster)
+    const key = listKeys(bucket, 'log').at(-1)!
+    await bucket.put(key, bucket.objects.get(key)!.with(0, 0))
+    boot()
+    await waitForHold(cluster)
+  })
+
+  test('sells if the later changes are not signed with its secret, and reports them', async () => {
+    const { cluster } = await startShop(1)
+    const host = cluster.primary!
+    const boot = takeSnapshot(host)
+    const { keys } = host
+    host.changeKeys(['another'])
+    await sellAndCopy(cluster)
+    host.changeKeys(keys)
+    boot()
+    await sellAndCopy(cluster)
+    expect(host.api.cluster.view().condition.sentence).toContain('second history')
+  })
+
+  test('cancels no unpaid order while its bucket is down, because the bucket may have the payment', async () => {
+    const { cluster, bucket } = await startShop(1)
+    const host = cluster.primary!
+    const seller = { name: 'Kiln', address: '2 Market Street', taxId: '', note: '' }
+    await cluster.run(host.api.quotes.configure({ ...initialCheckoutSettings, seller, payWithinHours: 1 }))
+    const { id } = await sellAndCopy(cluster)
+    const boot = takeSnapshot(host)
+    await cluster.run(host.api.orders.change(id, { to: 'paid', reference: 'transfer' }))
+    await waitForCopy(cluster)
+    const invoices = host.stores.shop.invoices.listNumbers(id)
+    expect(invoices).toHaveLength(1)
+    host.kill()
+    cluster.scheduler.jump(2 * hourMs)
+    bucket.findFault = () => 'down'
+    boot()
+    await cluster.fastForward(150_000)
+    expect(host.stores.shop.orders.get(id)!.status).toBe('placed')
+    bucket.findFault = () => null
+    await waitForHold(cluster)
+    await recover(cluster, { bucket })
+    expect(host.stores.shop.orders.get(id)!.status).toBe('paid')
+    expect(host.stores.shop.invoices.listNumbers(id)).toEqual(invoices)
+  })
+})
+
+test('three snapshots stay on hold although one host can’t reach the bucket', async () => {
+  const { cluster, bucket } = await startShop(3)
+  await cluster.runFor(3_000)
+  const boots = cluster.hosts.map(takeSnapshot)
+  await sellAndCopy(cluster)
+  for (const host of cluster.hosts) host.kill()
+  bucket.findFault = (node) => (node === 'n1' ? 'down' : null)
+  for (const boot of boots) boot()
+  expect(await cluster.until(() => cluster.primary !== null, 15_000)).toBe(false)
+  expect(cluster.up.map(isOnHold)).toEqual([true, true, true])
+})
+
+test('a secondary that returns alone after missing orders asks for the other hosts, not for a recovery', async () => {
+  const { cluster } = await startShop(3)
+  const secondary = cluster.hosts.find((host) => host !== cluster.primary)!
+  secondary.kill()
+  await sellAndCopy(cluster)
+  for (const host of cluster.hosts) host.kill()
+  secondary.start()
+  await cluster.runFor(10_000)
+  expect(secondary.api.cluster.view().condition.troubles[0]?.kind).toBe('no-majority')
+  for (const host of cluster.hosts) host.start()
+  await sell(cluster)
+  await cluster.makePrimary(secondary)
+})
+
+test('two hosts that sell from old disks do not stop for the third host, which has no primary', async () => {
+  const cluster = await stockedCluster(3)
+  const [one, two, third] = cluster.hosts as [Host, Host, Host]
+  await cluster.runFor(3_000)
+  const boots = [one, two].map(takeSnapshot)
+  // A cart change tells the third host that the others have written since, and adds nothing to its log.
+  await cluster.add(cluster.guest(), one)
+  await cluster.runFor(3_000)
+  for (const host of cluster.hosts) host.kill()
+  for (const boot of boots) boot()
+  await sell(cluster)
+  cluster.mayLog = /no member accepts this node/
+  third.start()
+  await cluster.runFor(20_000)
+  expect([one.isUp, two.isUp]).toEqual([true, true])
+  expect((await sell(cluster)).status).toBe('placed')
+})
+
+test('a node on another machine tells its peers nothing that could make them stop', async () => {
+  const cluster = await stockedCluster(3)
+  const [moved, reverted, third] = cluster.hosts as [Host, Host, Host]
+  await cluster.runFor(3_000)
+  const boot = takeSnapshot(reverted)
+  await cluster.add(cluster.guest(), reverted)
+  await cluster.runFor(3_000)
+  for (const host of [moved, reverted, third]) host.kill()
+  startOnOtherMachine(moved)
+  boot()
+  await cluster.runFor(5_000)
+  expect(reverted.isUp).toBe(true)
+})
+
+test('background jobs wait for a bucket that is down at the start, but only for two minutes', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  bucket.findFault = () => 'down'
+  takeSnapshot(host)()
+  await sell(cluster)
+  expect(host.parts.log.mayRunJobs()).toBe(false)
+  await cluster.fastForward(130_000)
+  expect(host.parts.log.mayRunJobs()).toBe(true)
+})
+
+describe('after a jump of the clock', () => {
+  test('the primary commits nothing before it has asked the bucket', async () => {
+    const { cluster, bucket } = await startShop(1)
+    const host = cluster.primary!
+    const { shop } = host.stores
+    const { index } = shop.applied()
+    bucket.findFault = () => 'hung'
+    host.setClock(2 * hourMs)
+    host.api.settings.update(mailSetting, (value) => value).catch(() => undefined)
+    expect(await cluster.until(() => shop.applied().index > index, 4_000)).toBe(false)
+  })
+
+  test('a shop whose bucket has nothing more sells again, in a new generation', async () => {
+    const { cluster } = await startShop(1)
+    const { shop } = cluster.primary!.stores
+    cluster.primary!.setClock(2 * hourMs)
+    await cluster.waitFor('a generation has begun', () => shop.generations().length === 2)
+    await sellAndCopy(cluster)
+  })
+})
+
+describe('a host without a bucket that starts on another machine', () => {
+  test('sells again if it goes back to its own machine', async () => {
+    const cluster = await stockedCluster(1)
+    const host = cluster.primary!
+    const { machineId } = host
+    host.kill()
+    startOnOtherMachine(host)
+    await waitForHold(cluster)
+    expect(host.api.cluster.view().condition.sentence).toContain('last used on another machine')
+    host.kill()
+    host.machineId = machineId
+    host.start()
+    expect((await sell(cluster)).status).toBe('placed')
+  })
+
+  test('can’t be confirmed as moved after a crash, because the disk may lack orders', async () => {
+    const cluster = await stockedCluster(1)
+    const host = cluster.primary!
+    await cluster.run(host.stop())
+    host.start()
+    await sell(cluster)
+    host.kill()
+    startOnOtherMachine(host)
+    await waitForHold(cluster)
+    await expect(recover(cluster, { isMove: true })).rejects.toThrow('-moved is not the confirmation')
+  })
+
+  test('sells as a copy after souk recover --copy, also on a third machine', async () => {
+    const cluster = await stockedCluster(1)
+    const host = cluster.primary!
+    host.kill()
+    startOnOtherMachine(host)
+    await recover(cluster, { copy: true })
+    host.kill()
+    startOnOtherMachine(host)
+    expect((await sell(cluster)).status).toBe('placed')
+    expect(host.api.isCopy()).toBe(true)
+  })
+
+  test.for([
+    ['had no id', null, 'new'],
+    ['has no id', 'old', null],
+  ] as const)('sells if the machine %s', async ([, before, after]) => {
+    const cluster = await stockedCluster(1)
+    const host = cluster.primary!
+    for (const machineId of [null, before, after]) {
+      host.kill()
+      host.machineId = machineId
+      host.start()
+      expect((await sell(cluster)).status).toBe('placed')
+    }
+  })
+})
+
+describe('souk recover', () => {
+  test.for([
+    ['the log', 24],
+    ['a full backup, because retention has deleted the log', 1],
+  ] as const)('brings images, carts and erasures back with %s', async ([, keep]) => {
+    const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
+    const host = cluster.primary!
+    const erasedUser = cluster.guest()
+    const { id } = await sellAndCopy(cluster, 'erased@example.test', erasedUser)
+    await cluster.add(erasedUser, host)
+    const boot = takeSnapshot(host)
+    const image = await addPoster(cluster)
+    const user = cluster.guest()
+    await cluster.run(host.api.orders.change(id, { to: 'shipped' }))
+    await cluster.run(host.api.erasures.erase('erased@example.test'))
+    await cluster.add(user, host, 2)
+    await cluster.runFor(25_000)
+    boot()
+    await waitForHold(cluster)
+    await cluster.add(user, host, 1)
+    await recover(cluster, { bucket })
+    expect(host.stores.shop.orders.get(id)!.contact).toBeFalsy()
+    expect(cluster.quantities(user)).toEqual([3])
+    await cluster.poll('the erased cart is gone', () => host.stores.local.isErased(erasedUser))
+    await cluster.poll('it has the image', () => host.parts.imageInventory.has(image))
+  })
+
+  test('keeps the host’s own data if the full backup that it needs is damaged', async () => {
+    const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1 })
+    await sellAndCopy(cluster)
+    const boot = takeSnapshot(cluster.primary!)
+    await sellAndCopy(cluster)
+    await cluster.runFor(25_000)
+    boot()
+    await waitForHold(cluster)
+    for (const key of listKeys(bucket, 'part')) bucket.objects.set(key, bucket.objects.get(key)!.toReversed())
+    await expect(recover(cluster, { bucket })).rejects.toThrow(/fails its checksum.+-without-backup$/)
+    expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 1 order:')
+  })
+
+  test('does not offer to confirm a move if the backup has more', async () => {
+    const { cluster, bucket } = await startShop(1)
+    const host = cluster.primary!
+    await cluster.run(host.stop())
+    const disk = host.image()
+    host.start()
+    await sellAndCopy(cluster)
+    host.kill()
+    host.restore(disk)
+    bucket.findFault = () => 'down'
+    startOnOtherMachine(host)
+    await waitForHold(cluster)
+    await expect(recover(cluster, { bucket, isMove: true })).rejects.toThrow('-moved is not the confirmation')
+  })
+})

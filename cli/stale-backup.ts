@@ -1,5 +1,5 @@
 import type { BucketStatus } from '../node/ops/backup/bucket/status.ts'
-import type { BackupDate } from '../node/process/backup/backup-age.ts'
+import type { BackupDate } from '../node/process/recovery/restore.ts'
 import { formatDuration } from '../node/util/durations.ts'
 
 /** What tells whether a backup is recent enough. */
@@ -22,7 +22,7 @@ export function findStaleness(date: BackupDate, expected: Expectation): string |
   const ageMs = nowMs - date.atMs
   const age = `its newest state is ${formatDuration(Math.max(0, ageMs))} old`
   if (ageMsMax !== null && ageMs > ageMsMax) return `${age}, which is more than --max-age`
-  if (date.kind === 'bucket' && status?.location === date.location) {
+  if (status?.location === date.location) {
     if (status.isBehind)
       return (
         `${age}, ` +
@@ -31,8 +31,6 @@ export function findStaleness(date: BackupDate, expected: Expectation): string |
     const isLost = status.copiedAt !== null && Date.parse(status.copiedAt) > date.atMs
     return isLost ? `${age}, but the shop has uploaded one of ${status.copiedAt}` : null
   }
-  if (date.kind === 'file' || ageMsMax !== null || ageMs <= 2 * everyMs) return null
-  return date.kind === 'directory'
-    ? `${age}, which is more than twice --backup-every`
-    : `${age}, and no node at --url confirms that nothing has changed since; pass --url or --max-age`
+  if (date.location === null || ageMsMax !== null || ageMs <= 2 * everyMs) return null
+  return `${age}, and no node at --url confirms that nothing has changed since; pass --url or --max-age`
 }

@@ -67,7 +67,6 @@ export function createRestorePorts() {
 export { readReloadableConfig } from './lifecycle/config-files.ts'
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId, peekStaleReason } from './core/state/storage.ts'
-export { readBackupDate } from './process/backup/backup-age.ts'
 export { checkBucket } from './process/backup/backup-target.ts'
 export { discardTimeline } from './process/backup/discard.ts'
 export { checkSandbox, listRefusals } from './process/payment-gateways/ports.ts'

@@ -34,13 +34,13 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     throw new UsageError(
       'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
     )
-  const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/offline.ts')
+  const { createRestorePorts, verifyRestorable } = await import('../../node/offline.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
   const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()
-  const facts = await verifyRestorable(source, flags, ports)
-  const stale = findStaleness(await readBackupDate(source, flags), {
+  const { facts, ...date } = await verifyRestorable(source, flags, ports)
+  const stale = findStaleness(date, {
     nowMs: ports.nowMs,
     everyMs: flags.backupEvery ?? hourMs,
     ageMsMax: flags.maxAge,
@@ -91,7 +91,7 @@ export const command = defineCommand({
     const { createRestorePorts, restoreFile } = await import('../../node/offline.ts')
     let facts: string[] = []
     await saveFile(path, key?.encrypt(pieces) ?? pieces, async (partial) => {
-      facts = await restoreFile(partial, null, createRestorePorts(), key)
+      facts = (await restoreFile(partial, null, createRestorePorts(), key)).facts
     })
     if (key !== null) facts.push('it is encrypted: a restore on another host needs the recovery file too')
     const gap = facts.find((fact) => fact.startsWith('incomplete:'))

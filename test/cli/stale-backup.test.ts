@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { findStaleness, type Expectation } from '../../cli/stale-backup.ts'
-import type { BackupDate } from '../../node/process/backup/backup-age.ts'
+import type { BackupDate } from '../../node/process/recovery/restore.ts'
 import { hourMs } from '../../node/util/durations.ts'
 
-const bucket = { kind: 'bucket', atMs: 0, location: 'own' } as const
+const bucket = { atMs: 0, location: 'own' } as const
 const idle = {
   location: 'own',
   copiedAt: '1970-01-01T00:00:00Z',
@@ -14,11 +14,10 @@ const idle = {
 }
 
 test.each<[string, BackupDate, Partial<Expectation>, RegExp | null]>([
-  ['an old file', { kind: 'file', atMs: 0 }, {}, null],
-  ['a file beyond --max-age', { kind: 'file', atMs: 0 }, { ageMsMax: hourMs }, /20 h old.*--max-age/],
-  ['an old directory', { kind: 'directory', atMs: 0 }, {}, /twice --backup-every/],
-  ['a directory with daily backups', { kind: 'directory', atMs: 0 }, { everyMs: 24 * hourMs }, null],
-  ['a directory within --max-age', { kind: 'directory', atMs: 0 }, { ageMsMax: 21 * hourMs }, null],
+  ['an old file', { atMs: 0, location: null }, {}, null],
+  ['a file beyond --max-age', { atMs: 0, location: null }, { ageMsMax: hourMs }, /20 h old.*--max-age/],
+  ['a bucket with daily backups', bucket, { everyMs: 24 * hourMs }, null],
+  ['a bucket within --max-age', bucket, { ageMsMax: 21 * hourMs }, null],
   ['the bucket of an idle shop', bucket, { status: idle }, null],
   ['an old bucket without a node', bucket, {}, /no node at --url confirms/],
   ['an old bucket, and a node of another', bucket, { status: { ...idle, location: 'other' } }, /no node/],

@@ -55,7 +55,7 @@ export const backupCartsRpc = rpc('backup-carts', {
   }),
 })
 
-/** The most abandoned timelines or backup files that a member reports. */
+/** The most abandoned timelines that a member reports. */
 export const abandonedMax = 3
 
 /** The `location` of a member's backup directory, or null if the member can't read it. */

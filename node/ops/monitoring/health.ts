@@ -105,8 +105,8 @@ export type HealthInput = {
   readonly bucket?: BucketStatus | null
   /** The members that don't see the same backup directory as the others. */
   readonly unsharedBackups?: readonly string[]
-  /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
-  readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
+  /** The clusters and histories in the bucket that have changes which this shop lacks. */
+  readonly abandoned?: readonly string[]
   readonly backupDamage?: Damage | null
   /** The troubles that modules have registered. */
   readonly added?: readonly Trouble[]
@@ -401,8 +401,7 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
   }
 }
 
-function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
-  const { clusters = [], files = [] } = abandoned ?? {}
+function findAbandonedBackup({ abandoned: clusters = [] }: HealthInput): HealthIssue | null {
   const history = clusters.find((name) => generationIdSchema.safeParse(name).success)
   if (history !== undefined)
     return {
@@ -411,14 +410,13 @@ function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
       sentence: `The backup has a second history of this shop, ${history}, after a snapshot or a clone.`,
       remedy: `Both are kept. To list the orders that this shop lacks, run souk backup discard ${history}.`,
     }
-  const names = [...clusters.map((cluster) => `cluster ${cluster}`), ...files]
-  if (names.length === 0) return null
-  const inspect = clusters.length > 0 ? `souk backup discard ${clusters[0]}` : `souk restore ${files[0]}`
+  if (clusters.length === 0) return null
+  const names = clusters.map((cluster) => `cluster ${cluster}`)
   return {
     kind: 'backup-abandoned',
     nodes: [],
     sentence: `The backups of ${formatList(names, 'and')} have changes that this shop lacks.`,
-    remedy: `They may be the only copy of some orders, so they are kept. To see them, run ${inspect}.`,
+    remedy: `They may be the only copy of some orders, so they are kept. ` + `To see them, run souk backup discard ${clusters[0]}.`,
   }
 }
 

@@ -34,7 +34,7 @@ export type MemberStatus = ReturnType<StatusReporter['member']>
 export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
-  readonly backupDirectory: Pick<DirectoryMonitor, 'listUnshared' | 'abandonedFiles'>
+  readonly backupDirectory: Pick<DirectoryMonitor, 'listUnshared'>
   readonly backupDamage: Pick<BackupDamage, 'latest'>
   readonly certificates: CertificateService
   readonly bucketPeers: Pick<BucketPeers, 'status' | 'listAbandoned'>
@@ -170,10 +170,7 @@ export class StatusReporter {
       cutLinks: this.#options.links.cutLinks(),
       bucket: this.#options.bucketPeers.status(),
       unsharedBackups: this.#options.backupDirectory.listUnshared(),
-      abandoned: {
-        clusters: this.#options.bucketPeers.listAbandoned(),
-        files: this.#options.backupDirectory.abandonedFiles,
-      },
+      abandoned: this.#options.bucketPeers.listAbandoned(),
       backupDamage: this.#options.backupDamage.latest(),
       added: this.#options.troubles.list(),
       doubtedDates: this.#findDoubtedDates(),

@@ -1,6 +1,6 @@
 /** Finds the backup that a command names: a bucket, a file, a directory, or that of a recovery file. */
 
-import { closeSync, createReadStream, globSync, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs'
 import { createFileReader } from '../../core/state/snapshots/jobs.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
 import type { OpenFile } from '../../ops/backup/file.ts'
@@ -12,7 +12,6 @@ import type { RestoreWorkspace } from '../recovery/restore-workspace.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
 import { DirectoryBucket } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
-import { findNewestBackup } from './old-files.ts'
 import { isRecoveryFile, readRecoveryFile } from './recovery-file.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts'
@@ -27,13 +26,11 @@ type BucketSource = {
   lacksVersions(): boolean
   readonly directory?: DirectoryBucket
 }
-/** A file, or a directory that has only the backup files of an earlier release. */
+/** A backup file. */
 type PathSource = { readonly kind: 'path'; readonly path: string; readonly key: BackupKey | null }
 
 function openPath(path: string, key: BackupKey | null): BucketSource | PathSource {
-  const hasOnlyFiles = (): boolean =>
-    findNewestBackup(path) !== null && globSync('shops/*/*/full/*', { cwd: path }).length === 0
-  if (!statSync(path).isDirectory() || hasOnlyFiles()) return { kind: 'path', path, key }
+  if (!statSync(path).isDirectory()) return { kind: 'path', path, key }
   const directory = new DirectoryBucket(path)
   return { kind: 'bucket', bucket: encryptBucket(directory, key), lacksVersions: () => false, directory }
 }

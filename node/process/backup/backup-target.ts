@@ -8,7 +8,6 @@ import { isRefused, type Bucket } from '../../ops/backup/bucket/port.ts'
 import type { BackupPorts } from '../../ops/backup/module.ts'
 import {
   compareWithBucket,
-  toCovered,
   type BackupComparison,
   type SurvivorPosition,
 } from '../../ops/backup/restore/bucket-catch-up.ts'
@@ -20,7 +19,6 @@ import { readBackupKey } from './backup-key.ts'
 import { openSource } from './backup-source.ts'
 import { DirectoryBucket, hasObjects } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
-import { findAbandonedFiles } from './old-files.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { readS3Credentials } from './s3-credentials.ts'
 
@@ -52,17 +50,10 @@ export async function compareWithBackup(
   flags: BackupSource,
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
-  const source = openSource(flags.backupTo!, flags)
-  if (source.kind === 'bucket') {
-    const path = source.directory?.url
-    if (path !== undefined && !hasObjects(path))
-      throw new SoukError('storage-failed', `${path} holds no backup, so it may not be mounted`)
-    return await compareWithBucket(source.bucket, survivor)
-  }
-  const reachIndex = survivor.committedIndex ?? 0
-  const covered = toCovered(survivor, reachIndex)
-  const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
-  return { reachIndex, clusters: {}, lacks, catchUp: null }
+  const bucket = openBucket(flags)
+  if (!bucket.url.startsWith('s3:') && !hasObjects(bucket.url))
+    throw new SoukError('storage-failed', `${bucket.url} holds no backup, so it may not be mounted`)
+  return await compareWithBucket(bucket, survivor)
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Reads what the directory of a backup file knows about the time after the file was written. */
 
-import { dirname } from 'node:path'
+import { readFileSync, readdirSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { listRecords, readFencingRecords } from '../../ops/backup/bucket/fencing.ts'
 import { plainSuffix } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
@@ -8,13 +9,21 @@ import { decodeObject, erasureSchema } from '../../ops/backup/bucket/objects.ts'
 import { BucketReader, listClusters } from '../../ops/backup/bucket/reader.ts'
 import type { RestorePorts } from '../../ops/backup/restore/restore.ts'
 import { closing } from '../../util/closing.ts'
-import type { ClusterId } from '../../util/ids.ts'
+import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
+import type { ClusterId, OrderId, UserId } from '../../util/ids.ts'
 import type { BackupKey } from './backup-key.ts'
 import { DirectoryBucket, hasObjects } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
-import { readErasedIds } from './old-files.ts'
 
 type Findings = Pick<RestorePorts, 'erased' | 'listReplaced'> & { readonly notes: readonly string[] }
+
+/** Returns the ids that 1.0.0-rc.2 recorded as erased beside its backup files. Skips lines that a crash cut short. */
+function readErasedIds(directory: string): (UserId | OrderId)[] {
+  const files = readdirSync(directory).filter((name) => /^erased-accounts-.+\.txt$/.test(name))
+  const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))
+  const idSchema = userIdSchema.or(orderIdSchema)
+  return lines.flatMap((line) => idSchema.safeParse(line).data ?? [])
+}
 
 /**
  * Returns the erasures that a restore of the file repeats, and the clusters that a takeover replaces. `notes`

@@ -7,7 +7,6 @@ import { ownerOnlyDirectory } from '../../core/state/storage.ts'
 import type {
   BackupDirectory,
   Bucket,
-  FileRetention,
   ListedObject,
   ListOptions,
 } from '../../ops/backup/bucket/port.ts'
@@ -15,7 +14,6 @@ import { batches } from '../../util/batches.ts'
 import { hourMs } from '../../util/durations.ts'
 import { SoukError } from '../../util/errors.ts'
 import { FileProcess } from './file-process.ts'
-import { selectOldFiles } from './old-files.ts'
 
 /**
  * The marker: a folder with the directory's id and the writes in progress. An empty mount point lacks it, as
@@ -101,14 +99,11 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
     return id
   }
 
-  async prune(retention: FileRetention): Promise<string[]> {
+  async prune(nowMs: number): Promise<void> {
     // A write that a crash has interrupted may hold data that is erased later.
     const names = [...(await this.#listNames(this.#marker))].filter((name) => name.endsWith('.part'))
     for (const { name, modifiedAtMs } of await this.#files.run('statAll', this.#marker, names))
-      if (Math.abs(retention.nowMs - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))
-    const { expired, abandoned } = selectOldFiles([...(await this.#listNames(this.url))], retention)
-    for (const name of expired) await this.delete(name)
-    return abandoned
+      if (Math.abs(nowMs - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))
   }
 
   /** Ends the child process. It also ends with this process. */

@@ -1,11 +1,11 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
 
-import { statSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../../core/log/calendar.ts'
 import type { Listing } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
+import { hashBucketUrl } from '../../ops/backup/bucket/status.ts'
 import { verifyBackup, type Summary } from '../../ops/backup/file.ts'
 import { fenceShop, type TakeoverPorts } from '../../ops/backup/history/takeover.ts'
 import { restoreFromBucket, type RestoreChoice } from '../../ops/backup/restore/bucket-restore.ts'
@@ -18,7 +18,6 @@ import type { BackupKey } from '../backup/backup-key.ts'
 import { openBackupFile, openSource } from '../backup/backup-source.ts'
 import { tryOpenBucket } from '../backup/backup-target.ts'
 import { readBesideFile } from '../backup/beside-file.ts'
-import { findNewestBackup } from '../backup/old-files.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from '../flags/backup-flags.ts'
 import { UsageError, type FlagValues } from '../flags/command-line.ts'
 import { getImageDirectory, createImageWriter } from '../storage/image-directory.ts'
@@ -33,6 +32,11 @@ type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'> & {
   readonly takeover?: TakeoverPorts | undefined
 }
 type Destination = { readonly data: string | null; readonly yes: boolean }
+/** The lines of a restore's report, and the time of the newest state in its backup. */
+type Report = { readonly facts: string[]; readonly atMs: number }
+
+/** The time of the newest state in a backup. A bucket has the `location` that its shop's status shows. */
+export type BackupDate = { readonly atMs: number; readonly location: string | null }
 
 function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
@@ -73,7 +77,7 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
 
 /**
  * Verifies a backup file and restores it into `directory` as a new cluster. With a null `directory`, only
- * verifies. Returns the report's lines.
+ * verifies.
  * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
  */
 export async function restoreFile(
@@ -81,12 +85,13 @@ export async function restoreFile(
   directory: string | null,
   ports: ProcessPorts,
   key: BackupKey | null = null,
-): Promise<string[]> {
+): Promise<Report> {
   using workspace = new RestoreWorkspace(directory)
   using files = new DisposableStack()
   const backup = verifyBackup(await openBackupFile({ path, key }, workspace, files))
   const facts = describeBackup(backup.summary, ports.nowMs)
-  if (directory === null) return facts
+  const { atMs } = backup.summary
+  if (directory === null) return { facts, atMs }
   const { notes, ...later } = await readBesideFile(path, key)
   const storeImage = createImageWriter(getImageDirectory(workspace.directory))
   const stores = restore(backup, workspace.directory, { ...ports, ...later, storeImage })
@@ -94,14 +99,7 @@ export async function restoreFile(
   const nextSteps = closeRestored(stores, later.erased.length)
   await fence()
   workspace.commit()
-  return [...facts, ...notes, ...nextSteps]
-}
-
-/** Returns the path of a file, or of a directory's newest backup. */
-function findFile(path: string): string {
-  const found = statSync(path).isDirectory() ? findNewestBackup(path) : path
-  if (found === null) throw new SoukError('not-found', `${path} holds no backup`)
-  return found
+  return { facts: [...facts, ...notes, ...nextSteps], atMs }
 }
 
 /** Returns the step that stops the old shop. It runs last, so that a restore that fails stops nothing. */
@@ -146,13 +144,13 @@ async function restoreListed(
   listing: Listing,
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
-): Promise<string[] | null> {
+): Promise<Report | null> {
   const { data, yes, toMs } = choice
   using workspace = new RestoreWorkspace(data)
   const { directory, headDirectory, createFile } = workspace
   const isKept = data !== null && (toMs === null || yes)
   const storeImage = isKept ? createImageWriter(getImageDirectory(directory)) : () => undefined
-  const { stores, summary, lostOrders, erasedCount, notes } = await restoreFromBucket(
+  const { stores, summary, lostOrders, erasedCount, writtenAtMs, notes } = await restoreFromBucket(
     bucket,
     listing,
     choice,
@@ -168,7 +166,7 @@ async function restoreListed(
     ...notes,
     ...(toMs === null && lostOrders.length === 0 ? [] : [loss, ...lostOrders.map((line) => `  ${line}`)]),
   ]
-  if (data === null) return facts
+  if (data === null) return { facts, atMs: writtenAtMs }
   if (!isKept)
     throw new SoukError(
       'needs-confirmation',
@@ -176,21 +174,21 @@ async function restoreListed(
     )
   if (await fence()) return null
   workspace.commit()
-  return [...facts, ...nextSteps]
+  return { facts: [...facts, ...nextSteps], atMs: writtenAtMs }
 }
 
 async function restoreBucket(
   bucket: Bucket,
   choice: RestoreChoice & Destination,
   ports: ProcessPorts,
-): Promise<string[]> {
+): Promise<Report> {
   // Going back in time, or past a damaged backup, may need a backup that is older than all that exist.
   const isThorough = choice.toMs !== null || choice.allowIncomplete
   let listing = await listBucket(bucket, { withDeleted: true, isThorough })
   for (let attempt = 1; ; attempt += 1)
     try {
-      const facts = await restoreListed(bucket, listing, choice, ports)
-      if (facts !== null) return facts
+      const report = await restoreListed(bucket, listing, choice, ports)
+      if (report !== null) return report
       break
     } catch (error) {
       if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
@@ -226,25 +224,25 @@ export async function restoreFrom(
       throw new UsageError(
         '--to, --cluster and --allow-incomplete need a bucket or a directory: a file holds one moment',
       )
-    return await restoreFile(findFile(opened.path), flags.data, ports, opened.key)
+    return (await restoreFile(opened.path, flags.data, ports, opened.key)).facts
   }
   if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
     throw new UsageError('--to: that time is in the future')
-  const facts = await restoreBucket(opened.bucket, { ...flags, toMs: flags.to, checksAll: false }, ports)
+  const { facts } = await restoreBucket(opened.bucket, { ...flags, toMs: flags.to, checksAll: false }, ports)
   const note = 'deleted objects were not looked for, because the key or the server does not list versions'
   return opened.lacksVersions() ? facts.toSpliced(1, 0, note) : facts
 }
 
 /**
- * Runs `souk backup verify`: restores a bucket, a file or a directory's newest backup into a temporary
- * directory, and returns what it contains.
+ * Runs `souk backup verify`: restores a bucket or a file into a temporary directory, as `souk restore` would.
+ * Returns what the backup contains, and its date.
  * @throws As `restoreFrom` does.
  */
 export async function verifyRestorable(
   source: string,
   flags: S3Flags & Pick<RestoreChoice, 'cluster'>,
   ports: ProcessPorts,
-): Promise<string[]> {
+): Promise<Report & BackupDate> {
   const opened = openSource(source, flags)
   if (opened.kind === 'bucket') {
     const choice = {
@@ -255,12 +253,11 @@ export async function verifyRestorable(
       data: null,
       yes: false,
     }
-    return await restoreBucket(opened.bucket, choice, ports)
+    const location = hashBucketUrl((await opened.directory?.findId()) ?? opened.bucket.url)
+    return { ...(await restoreBucket(opened.bucket, choice, ports)), location }
   }
   using workspace = new RestoreWorkspace(null)
-  const facts = await restoreFile(findFile(opened.path), workspace.directory, ports, opened.key)
-  return facts.slice(
-    0,
-    facts.findIndex((fact) => fact.startsWith('restored as')),
-  )
+  const { facts, atMs } = await restoreFile(opened.path, workspace.directory, ports, opened.key)
+  const end = facts.findIndex((fact) => fact.startsWith('restored as'))
+  return { facts: facts.slice(0, end), atMs, location: null }
 }

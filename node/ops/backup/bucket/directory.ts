@@ -4,7 +4,7 @@ import { isSoukError } from '../../../util/errors.ts'
 import type { NodeName } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
 import { getCheckIntervalMs } from '../damage.ts'
-import { abandonedMax, directoryHeartbeat } from '../messages.ts'
+import { directoryHeartbeat } from '../messages.ts'
 import type { BucketPeers } from './peers.ts'
 import type { BackupDirectory, BucketSettings } from './port.ts'
 import { hashBucketUrl } from './status.ts'
@@ -22,8 +22,6 @@ export class DirectoryMonitor {
   /** Null if the directory can't be read, and undefined before the first attempt. */
   #location: string | null | undefined
   #prunedAtMs = -Infinity
-  /** The files of earlier releases with changes that are neither in this shop nor given up. */
-  abandonedFiles: readonly string[] = []
 
   constructor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
     this.#core = core
@@ -47,7 +45,7 @@ export class DirectoryMonitor {
           if (clock.isStopped) return
           logger[isSoukError(error) ? 'warn' : 'error'](
             { reason: String(error) },
-            'could not delete old files in --backup-to',
+            'could not delete interrupted writes in --backup-to',
           )
         })
         .finally(() => (running = null))
@@ -83,18 +81,10 @@ export class DirectoryMonitor {
   }
 
   async #prune(directory: BackupDirectory): Promise<void> {
-    const { clock, clusterTime, fence, stores } = this.#core
-    const { everyMs, keep, keepDays } = this.#settings!
-    if (clock.isStopped || clock.monotonicMs() - this.#prunedAtMs < getCheckIntervalMs(everyMs)) return
-    const origin = stores.shop.timelines.origin()
-    const cluster = stores.shop.clusterId()
-    // Until the shop is in the bucket, an old file may be its only backup.
-    if (this.#location === null || origin === null || cluster === null || !this.#peers.status()?.copiedAt)
-      return
+    const { clock, clusterTime, fence } = this.#core
+    const isDue = clock.monotonicMs() - this.#prunedAtMs >= getCheckIntervalMs(this.#settings!.everyMs)
+    if (clock.isStopped || !isDue || this.#location === null) return
     this.#prunedAtMs = clock.monotonicMs()
-    const covered = { ...stores.shop.timelines.current()?.replaces, [cluster]: Infinity }
-    const retention = { origin, covered, everyMs, keep, keepDays, nowMs: getTrustedMs(clusterTime) }
-    if ((await fence.permit()) === null)
-      this.abandonedFiles = (await directory.prune(retention)).slice(0, abandonedMax)
+    if ((await fence.permit()) === null) await directory.prune(getTrustedMs(clusterTime))
   }
 }

@@ -1,4 +1,3 @@
-import { isValidImageFile } from '../../../shop/images/file.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { imageNameSchema, type ImageName } from '../../../util/image.ts'
 import { TimeSlice, yieldToEventLoop } from '../../../util/timing.ts'
@@ -16,8 +15,6 @@ export class ImageShipper {
   readonly #seenAtMs = new Map<ImageName, number>()
   #cursor: string | null = null
   #isRescanDue = false
-  /** The images of the first listing that this node lacks. Null before that listing. */
-  #lacking: StoredImage[] | null = null
 
   constructor(context: BucketContext) {
     this.#context = context
@@ -29,32 +26,14 @@ export class ImageShipper {
    */
   async adopt(images: readonly StoredImage[], listedAtMs: number): Promise<void> {
     const slice = new TimeSlice(this.#context.clock, namesPerTurn)
-    const { imageInventory } = this.#context
-    await imageInventory.load()
-    const lacking: StoredImage[] = []
     for (const image of images) {
       if (image.isWhole) this.#seenAtMs.set(image.name, listedAtMs)
-      if (image.isWhole && !imageInventory.has(image.name)) lacking.push(image)
       await slice.step()
     }
-    this.#lacking ??= lacking
     for (const [name, seenAtMs] of this.#seenAtMs) {
       if (seenAtMs < listedAtMs) this.#isRescanDue = this.#seenAtMs.delete(name)
       await slice.step()
     }
-  }
-
-  /** Downloads the images that are in use and that no member has, as after a start from an old snapshot. */
-  async #fetchLacking(lacking: readonly StoredImage[]): Promise<void> {
-    const { bucket, clusterTime, images, imageInventory, imageMaintenance } = this.#context
-    const referenced = await imageMaintenance.listReferenced()
-    const used = lacking.filter(({ name }) => referenced.has(name))
-    await mapConcurrently(used, concurrentRequestsMax, async ({ key, name }) => {
-      const file = (await images.file(name)) === null ? await bucket.get(key) : null
-      if (file !== null && isValidImageFile(name, file))
-        await imageInventory.write(name, file, clusterTime.nowMs())
-    })
-    this.#lacking = []
   }
 
   /** Uploads the images that the bucket lacks. */
@@ -62,7 +41,6 @@ export class ImageShipper {
     const context = this.#context
     const { imageInventory, images, clock, peers, tasks } = context
     await imageInventory.load()
-    if (this.#lacking?.length) await this.#fetchLacking(this.#lacking)
     if (this.#isRescanDue) this.#cursor = null
     this.#isRescanDue = false
     if (this.#cursor === imageInventory.cursor()) return

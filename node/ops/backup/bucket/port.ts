@@ -1,6 +1,4 @@
-import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { isSoukError } from '../../../util/errors.ts'
-import type { ClusterId } from '../../../util/ids.ts'
 
 /**
  * An object in a listing. If the bucket keeps versions, this describes the oldest version of the key. Souk
@@ -58,22 +56,12 @@ export type BucketSettings = {
   readonly directory?: BackupDirectory | undefined
 }
 
-/** Which backup files stay. Only those of the shop `origin` that end within `covered` are ever deleted. */
-export type FileRetention = Pick<BucketSettings, 'everyMs' | 'keep' | 'keepDays'> & {
-  readonly origin: ClusterId
-  readonly covered: ClusterIndexes
-  readonly nowMs: number
-}
-
 /** What a directory needs besides the methods of a bucket. Calls end and fail as those do. */
 export interface BackupDirectory {
   /** Returns an id that is the same on all hosts that share the directory. Prepares a new directory. */
   identify(): Promise<string>
-  /**
-   * Deletes interrupted writes, and the expired backup files of earlier releases. Returns the name of the
-   * newest file of each cluster that goes beyond `covered`.
-   */
-  prune(retention: FileRetention): Promise<string[]>
+  /** Deletes the files of interrupted writes that are more than an hour older than `nowMs`. */
+  prune(nowMs: number): Promise<void>
 }
 
 /** Returns whether the key or the server does not allow a request, so that a retry would not help. */

@@ -84,14 +84,6 @@ type Plan = {
   readonly reachIndex: LogIndex
 }
 
-/** Returns what a backup may have without being a reason to restore it instead. Earlier clusters are none. */
-export function toCovered(
-  { cluster, replaces = {} }: SurvivorPosition,
-  reachIndex: LogIndex,
-): ClusterIndexes {
-  return { ...Object.fromEntries(Object.keys(replaces).map((one) => [one, Infinity])), [cluster]: reachIndex }
-}
-
 /**
  * Prefers the segments alone. The listing has only those since the newest full backup, so an older survivor
  * needs that backup. So does a survivor that has applied entries of its own, such as the no-op of an election
@@ -253,9 +245,12 @@ export async function compareWithBucket(
   const plan =
     own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
   const reachIndex = plan?.reachIndex ?? committedIndex ?? 0
+  // What the earlier clusters have is no reason to restore the backup instead.
+  const earlier = Object.keys(survivor.replaces ?? {}).map((one) => [one, Infinity])
+  const covered = { ...Object.fromEntries(earlier), [cluster]: reachIndex } as ClusterIndexes
   const isLacked = (one: History): boolean =>
     one.cluster !== cluster || one === own
-      ? isAbandoned(one, toCovered(survivor, reachIndex))
+      ? isAbandoned(one, covered)
       : hasOwnChanges(one, own?.generations ?? generations) ||
         (continuations.includes(one) && findLastChange(one) > reachIndex)
   return {

@@ -34,7 +34,7 @@ import {
   listClusters,
   readSegments,
 } from '../bucket/reader.ts'
-import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
+import { findReach, findSpan, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Summary } from '../file.ts'
 import { formatName, isSideHistory, listHistories, type History } from '../history/histories.ts'
 import { applyDifferential } from './bucket-carts.ts'
@@ -69,6 +69,8 @@ export type BucketRestore = {
   /** One line for each order that the bucket has and the restored shop does not, oldest first. */
   readonly lostOrders: readonly string[]
   readonly erasedCount: number
+  /** The time of the newest full backup or segment of the restored history. */
+  readonly writtenAtMs: number
   /** More statements for the operator. */
   readonly notes: readonly string[]
 }
@@ -211,7 +213,8 @@ class Restore {
       finishRestore(stores, { ...backup, summary }, { ...ports, erased, listReplaced }, cartsIndex)
       if (head !== null) eraseLikeHead(head, stores)
       const notes = [`carts are those of the backup of ${formatInstant(backup.summary.atMs)}`, ...this.#notes]
-      return { stores, summary, lostOrders, erasedCount: erased.length, notes }
+      const writtenAtMs = findSpan({ ...timeline, part: [] }).endMs
+      return { stores, summary, lostOrders, erasedCount: erased.length, writtenAtMs, notes }
     } catch (error) {
       stores.close(false)
       throw error

@@ -11,7 +11,6 @@ async function startWithMounts(mounts: Record<string, number>) {
   const cluster = await stockedCluster(3)
   const buckets = [new SimBucket(), new SimBucket()] as const
   const world = { sleep: (ms: number) => cluster.sleep(ms), random: cluster.random.fork('bucket') }
-  const fullsAtPruning: number[] = []
   cluster.network.connectBucket = (node, clock) => {
     const bucket = buckets[mounts[node]!]!
     const directory = {
@@ -19,10 +18,7 @@ async function startWithMounts(mounts: Record<string, number>) {
         if (!(node in mounts)) throw new SoukError('storage-failed', 'not mounted')
         return String(mounts[node])
       },
-      async prune() {
-        fullsAtPruning.push(listKeys(bucket, 'full').length)
-        return []
-      },
+      prune: async () => undefined,
     }
     const connected = { ...bucket.connect(node, clock, world), url: `/mnt/${node}` }
     return { bucket: connected, directory, everyMs: 10_000, keep: 1, keepDays: 0 }
@@ -31,7 +27,7 @@ async function startWithMounts(mounts: Record<string, number>) {
   for (const host of cluster.hosts) host.start()
   const waitForHealth = (sentence: string) =>
     cluster.poll(sentence, () => cluster.up.every(({ api }) => api.cluster.health().sentence === sentence))
-  return { cluster, buckets, fullsAtPruning, waitForHealth }
+  return { cluster, buckets, waitForHealth }
 }
 
 test('a directory that is not shared is a trouble, and each side still has a whole backup', async () => {
@@ -44,7 +40,7 @@ test('a directory that is not shared is a trouble, and each side still has a who
 
 test('one directory under three paths is healthy while all can read it, and keeps erasures', async () => {
   const mounts: Record<string, number> = { n1: 0, n2: 0, n3: 0 }
-  const { cluster, buckets, fullsAtPruning, waitForHealth } = await startWithMounts(mounts)
+  const { cluster, buckets, waitForHealth } = await startWithMounts(mounts)
   await waitForHealth('The cluster is healthy.')
   await sellAndCopy(cluster, 'ada@example.test')
   await cluster.run(cluster.primary!.api.erasures.erase('ada@example.test'))
@@ -54,5 +50,4 @@ test('one directory under three paths is healthy while all can read it, and keep
   await waitForHealth('The cluster is healthy.')
   await cluster.runFor(30_000)
   expect(listKeys(buckets[0], 'erased')).toHaveLength(1)
-  expect(Math.min(...fullsAtPruning)).toBe(1)
 })

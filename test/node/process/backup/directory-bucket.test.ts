@@ -8,11 +8,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createKey, formatStem } from '../../../../node/ops/backup/bucket/keys.ts'
 import { encodeBlock, encodeObject } from '../../../../node/ops/backup/bucket/objects.ts'
 import { BackupKey, createBackupKey } from '../../../../node/process/backup/backup-key.ts'
-import { openSource } from '../../../../node/process/backup/backup-source.ts'
 import { readBesideFile } from '../../../../node/process/backup/beside-file.ts'
 import { DirectoryBucket } from '../../../../node/process/backup/directory-bucket.ts'
 import { encryptBucket } from '../../../../node/process/backup/encrypted-bucket.ts'
-import { dayMs, hourMs } from '../../../../node/util/durations.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
 import { createAccountId, type ClusterId } from '../../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
@@ -20,7 +19,6 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 const noon = Date.UTC(2026, 0, 31, 12)
 const origin = 'a'.repeat(32) as ClusterId
 const bytes = Buffer.from('content')
-const retention = { origin, covered: { [origin]: Infinity }, everyMs: hourMs, keep: 2, keepDays: 1 }
 
 function open(...values: ConstructorParameters<typeof DirectoryBucket>): DirectoryBucket {
   const directory = new DirectoryBucket(...values)
@@ -60,32 +58,17 @@ test('an empty mount point is an outage, also after a restart, until the operato
   await open(`${path}.other`, options).put('shops/3', bytes)
 })
 
-test('old files and interrupted writes expire, but no file of another shop or history does', async () => {
+test('the file of an interrupted write is deleted after an hour', async () => {
   const path = temporaryDirectory()
-  const names = [
-    'shop-000001-20260131T010000Z-aaaaaaaa-aaaaaaaa-1.backup',
-    'shop-000002-20260131T020000Z-aaaaaaaa-aaaaaaaa-2.backup.age',
-    'shop-000003-20260131T110000Z-aaaaaaaa-aaaaaaaa-3.backup',
-    'shop-000004-20260101T000000Z-aaaaaaaa-bbbbbbbb-4.backup',
-    'shop-000005-20260101T000000Z-cccccccc-cccccccc-5.backup',
-    'shop.backup',
-  ]
   const directory = open(path)
   const id = await directory.identify()
-  for (const name of [...names, 'unfinished-n1.part', '.souk-backups/1.part']) {
-    writeFileSync(join(path, name), '')
-    utimesSync(join(path, name), new Date(noon), new Date(noon))
-  }
-  const flags = { s3Endpoint: null, s3Region: null, s3CredentialsFile: null, backupKeyFile: null }
-  expect(openSource(path, flags).kind).toBe('path')
-  expect(await directory.prune({ ...retention, nowMs: noon })).toEqual([names[3]])
-  expect(readdirSync(path).slice(1)).toEqual(names.toSpliced(1, 1))
-  expect(readdirSync(join(path, '.souk-backups'))).toEqual(['1.part', id])
-  await directory.prune({ ...retention, nowMs: noon + 2 * dayMs })
-  expect(readdirSync(path).slice(1)).toEqual(names.slice(3))
-  expect(readdirSync(join(path, '.souk-backups'))).toEqual([id])
-  await directory.put('shops/a/a/full/1', bytes)
-  expect(openSource(path, flags).kind).toBe('bucket')
+  const marker = join(path, '.souk-backups')
+  writeFileSync(join(marker, '1.part'), '')
+  utimesSync(join(marker, '1.part'), new Date(noon), new Date(noon))
+  await directory.prune(noon)
+  expect(readdirSync(marker)).toEqual(['1.part', id])
+  await directory.prune(noon + 2 * hourMs)
+  expect(readdirSync(marker)).toEqual([id])
 })
 
 test('the restore of a file finds the erasures and the clusters beside it', async () => {

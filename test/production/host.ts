@@ -10,6 +10,17 @@ export const gateway = '10.77.0.1'
 /** A round trip between two hosts crosses four links. */
 const linkDelayMs = 10
 
+/**
+ * Returns a script that copies a disk. Programs and packages are large and never change in place, so they are
+ * only linked. A file of a running host may vanish during the copy, which is no error.
+ */
+function copyDisk(from: string, to: string): string {
+  return `cp -al ${from} ${to} || true
+    rm -r ${to}/var ${to}/etc/souk
+    cp -a ${from}/etc/souk ${to}/etc
+    cp -a ${from}/var ${to} || true`
+}
+
 /** One host. Its user `admin` may run `sudo`. */
 export class Host {
   readonly name: string
@@ -84,7 +95,7 @@ export class Host {
       ${freeze(1)}
       cp -a ${this.name}.disk/upper/var/lib/souk ${snapshot}.data
       ${freeze(0)}
-      cp -a ${this.name}.disk/upper ${snapshot}.snapshot || true
+      ${copyDisk(`${this.name}.disk/upper`, `${snapshot}.snapshot`)}
       rm -r ${snapshot}.snapshot/var/lib/souk
       mv ${snapshot}.data ${snapshot}.snapshot/var/lib/souk`)
   }
@@ -96,7 +107,11 @@ export class Host {
   async bootSnapshot(snapshot: string, { isSameMachine, edit = '' }: { isSameMachine: boolean; edit?: string }) {
     const { name } = this
     this.#machineId = isSameMachine ? await sh(`cat ${snapshot}.machine`) : crypto.randomUUID()
-    await sh(`mkdir ${name}.disk; cp -a ${snapshot}.snapshot ${name}.disk/upper; cd ${name}.disk/upper; ${edit}`)
+    await sh(`
+      mkdir ${name}.disk
+      ${copyDisk(`${snapshot}.snapshot`, `${name}.disk/upper`)}
+      cd ${name}.disk/upper
+      ${edit}`)
     await this.#mount()
     await this.powerOn()
   }

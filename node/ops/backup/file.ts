@@ -130,21 +130,6 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
   }
 }
 
-/** Yields the parts of a backup file that arrives in pieces. The caller has checked each piece. */
-export async function* streamParts(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
-  let bytes: Buffer | null = null
-  for await (const piece of pieces) {
-    bytes =
-      bytes === null ? Buffer.from(piece.subarray(fileHeader.byteLength)) : Buffer.concat([bytes, piece])
-    while (bytes.byteLength >= headerSizeBytes) {
-      const end: number = headerSizeBytes + bytes.readUInt32BE(1)
-      if (bytes.byteLength < end) break
-      yield { kind: kinds[bytes.readUInt8()]!, bytes: bytes.subarray(headerSizeBytes, end) }
-      bytes = bytes.subarray(end)
-    }
-  }
-}
-
 /** Opens a file at its start and returns a read function, which returns short only at end of file. */
 export type OpenFile = () => (sizeBytes: number) => Uint8Array
 /** A backup file whose checksum has been verified. */

@@ -2,7 +2,7 @@
 
 import { readFileSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { listRecords, readFencingRecords } from '../../ops/backup/bucket/fencing.ts'
+import { readFencingRecords } from '../../ops/backup/bucket/fencing.ts'
 import { plainSuffix } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import { decodeObject, erasureSchema } from '../../ops/backup/bucket/objects.ts'
@@ -47,6 +47,6 @@ export async function readBesideFile(path: string, key: BackupKey | null): Promi
   }
   const clusters = new Map<ClusterId, ReturnType<typeof listClusters>>()
   for (const [origin, related] of Map.groupBy(timelines, (timeline) => timeline.origin))
-    clusters.set(origin, listClusters(related, listRecords(await readFencingRecords(bucket, origin))))
+    clusters.set(origin, listClusters(related, await readFencingRecords(bucket, origin)))
   return { erased: [...erased], listReplaced: (origin) => clusters.get(origin) ?? {}, notes }
 }

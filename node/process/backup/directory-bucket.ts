@@ -63,7 +63,7 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
       await this.#files.run('rename', partial, path)
       await this.#files.run('fsync', dirname(path))
     } catch (error) {
-      // If this fails too, `prune` deletes the file.
+      // If this fails too, `identify` deletes the file.
       this.#files.run('rm', partial, { force: true }).catch(() => undefined)
       throw error
     }
@@ -96,14 +96,11 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
     if (this.#stateFile !== undefined && !(await this.#hasHadMarker()))
       // A full data disk must not stop the backup. The next call tries again.
       await writeFile(this.#stateFile, this.url, { mode: ownerOnly, flush: true }).catch(() => undefined)
-    return id
-  }
-
-  async prune(nowMs: number): Promise<void> {
-    // A write that a crash has interrupted may hold data that is erased later.
+    // Delete the files of writes that a crash has interrupted, because they may hold data that is erased later.
     const names = [...(await this.#listNames(this.#marker))].filter((name) => name.endsWith('.part'))
     for (const { name, modifiedAtMs } of await this.#files.run('statAll', this.#marker, names))
-      if (Math.abs(nowMs - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))
+      if (Math.abs(Date.now() - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))
+    return id
   }
 
   /** Ends the child process. It also ends with this process. */

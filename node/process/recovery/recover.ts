@@ -21,7 +21,7 @@ import { applyRenumbered } from '../../ops/backup/restore/renumbering.ts'
 import type { ShopTimeline } from '../../shop/events/timeline.ts'
 import { formatOrderNumber } from '../../shop/orders/order-number.ts'
 import { recoverStock } from '../../shop/stock/recovery.ts'
-import type { Logger } from '../../util/clock.ts'
+import type { Logger, Random } from '../../util/clock.ts'
 import { SoukError, StorageError, assert } from '../../util/errors.ts'
 import { formatCount } from '../../util/format-count.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
@@ -200,6 +200,7 @@ function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Lo
 }
 
 type RecoveryPorts = CatchUpPorts & {
+  readonly random: Random
   readonly logger: Logger
   /** Null if the shop has no `--backup-to`. */
   readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
@@ -213,7 +214,7 @@ async function compare(
   { clusterId: cluster, hasOrders, committedIndex }: Survivor,
   ports: RecoveryPorts,
 ): Promise<BackupComparison & { readonly facts: readonly string[] }> {
-  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: null }
+  const none = { reachIndex: 0, clusters: {}, lacks: [] }
   if (ports.compare === null)
     return {
       ...none,
@@ -432,7 +433,7 @@ export async function runRecovery(
             `them, then repeat with --confirm ${expected}`),
     )
   try {
-    const { damage = null, addCarts } = (await backup?.catchUp?.(stores, ports)) ?? {}
+    const damage = (await backup?.catchUp?.(stores, ports)) ?? null
     const shortfall =
       damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
     if (shortfall !== null && !isWithoutBackup)
@@ -443,12 +444,10 @@ export async function runRecovery(
     const marker =
       unfinished ?? createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, to)
     recover(stores, marker, ports)
-    const cartNotes = (await addCarts?.()) ?? []
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
       `recovered as cluster ${marker.to}, with ${orders}:\n${facts}` +
       (shortfall === null ? '' : `${shortfall}.\n`) +
-      cartNotes.map((note) => `Some carts stay as old as this disk: ${note}.\n`).join('') +
       listRenumbered(stores).join('') +
       listNextSteps(stores, marker)
     )

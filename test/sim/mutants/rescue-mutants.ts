@@ -63,7 +63,6 @@ export const rescueMutants: readonly Mutant[] = [
         reachIndex: 0,
         clusters: {},
         lacks: [],
-        catchUp: null,
       })),
   },
   {

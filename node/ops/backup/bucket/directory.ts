@@ -1,9 +1,6 @@
-import { getTrustedMs } from '../../../core/log/calendar.ts'
 import type { Core } from '../../../core/wiring.ts'
-import { isSoukError } from '../../../util/errors.ts'
 import type { NodeName } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
-import { getCheckIntervalMs } from '../damage.ts'
 import { directoryHeartbeat } from '../messages.ts'
 import type { BucketPeers } from './peers.ts'
 import type { BackupDirectory, BucketSettings } from './port.ts'
@@ -21,7 +18,6 @@ export class DirectoryMonitor {
   readonly #peers: BucketPeers
   /** Null if the directory can't be read, and undefined before the first attempt. */
   #location: string | null | undefined
-  #prunedAtMs = -Infinity
 
   constructor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
     this.#core = core
@@ -33,22 +29,13 @@ export class DirectoryMonitor {
   }
 
   start(): void {
-    const { clock, fence, logger } = this.#core
+    const { clock, fence } = this.#core
     const directory = this.#settings?.directory
     if (directory === undefined) return
     let running: Promise<void> | null = null
     const poll = (): void => {
       if (fence.isCopy()) return
-      running ??= this.#identify(directory)
-        .then(() => this.#prune(directory))
-        .catch((error: unknown) => {
-          if (clock.isStopped) return
-          logger[isSoukError(error) ? 'warn' : 'error'](
-            { reason: String(error) },
-            'could not delete interrupted writes in --backup-to',
-          )
-        })
-        .finally(() => (running = null))
+      running ??= this.#identify(directory).finally(() => (running = null))
     }
     poll()
     every(clock, pollIntervalMs, poll)
@@ -78,13 +65,5 @@ export class DirectoryMonitor {
     })
     if (location !== this.#location) this.#peers.relocate(location)
     this.#location = location
-  }
-
-  async #prune(directory: BackupDirectory): Promise<void> {
-    const { clock, clusterTime, fence } = this.#core
-    const isDue = clock.monotonicMs() - this.#prunedAtMs >= getCheckIntervalMs(this.#settings!.everyMs)
-    if (clock.isStopped || !isDue || this.#location === null) return
-    this.#prunedAtMs = clock.monotonicMs()
-    if ((await fence.permit()) === null) await directory.prune(getTrustedMs(clusterTime))
   }
 }

@@ -14,37 +14,30 @@ import { concurrentRequestsMax, type Bucket, type ListedObject } from './port.ts
 const recordsMax = 1_000
 const recordSizeBytesMax = 8 * 1024
 const recordPattern = /\/fencing\/(?!probe-)[^/]+$/
-/** With a key that can't delete, each election leaves a history record until a lifecycle rule expires it. */
-const listedMax = 20_000
 
-/** A shop's fencing records by key. Null stands for an object that is no valid record. */
-export type StoredRecords = ReadonlyMap<string, FencingRecord | null>
-
-/** Returns the fencing records of a shop, whoever signed them. It downloads only those not in `known`. */
+/**
+ * Returns the valid fencing records of a shop, whoever signed them. A deleted record counts too, so that the
+ * bucket's key can't bring a replaced cluster back. `cache` has the downloads of earlier calls, by key.
+ */
 export async function readFencingRecords(
   bucket: Bucket,
   origin: ClusterId,
-  known: StoredRecords = new Map(),
+  cache = new Map<string, FencingRecord | null>(),
   objects: AsyncIterable<ListedObject> | Iterable<ListedObject> = bucket.list(formatFencingPrefix(origin)),
-): Promise<StoredRecords> {
+): Promise<FencingRecord[]> {
   const listed: ListedObject[] = []
   for await (const object of objects) {
     const isRecord = recordPattern.test(object.key) && object.sizeBytes <= recordSizeBytesMax
     if (isRecord && listed.push(object) === recordsMax) break
   }
-  const records = new Map<string, FencingRecord | null>()
-  await mapConcurrently(listed, concurrentRequestsMax, async ({ key, versionId }) => {
-    if (known.has(key)) return void records.set(key, known.get(key)!)
-    const bytes = await bucket.get(key, versionId)
-    if (bytes === null) return
-    records.set(key, fencingRecordSchema.safeParse(tryParseJson(Buffer.from(bytes).toString())).data ?? null)
+  if (cache.size > recordsMax) cache.clear()
+  const records = await mapConcurrently(listed, concurrentRequestsMax, async ({ key, versionId }) => {
+    const bytes = cache.has(key) ? null : await bucket.get(key, versionId)
+    if (bytes !== null)
+      cache.set(key, fencingRecordSchema.safeParse(tryParseJson(Buffer.from(bytes).toString())).data ?? null)
+    return cache.get(key) ?? []
   })
-  return records
-}
-
-/** Returns the valid records among stored ones. */
-export function listRecords(stored: StoredRecords): FencingRecord[] {
-  return [...stored.values()].filter((record) => record !== null)
+  return records.flat()
 }
 
 /** Stores a fencing record. */
@@ -56,37 +49,6 @@ export async function putFencingRecord(
 ): Promise<void> {
   const bytes = Buffer.from(JSON.stringify(record))
   await bucket.put(createKey(formatFencingPrefix(origin) + record.cluster, bytes, random), bytes)
-}
-
-/** Checks the bucket for the fencing record of a successor, and keeps this cluster's own record there. */
-export class FencingExchange {
-  readonly #core: Core
-  readonly #bucket: Bucket
-  #known: StoredRecords = new Map()
-
-  constructor(core: Core, bucket: Bucket) {
-    this.#core = core
-    this.#bucket = bucket
-  }
-
-  /**
-   * Returns the listing that it has used, which also has history records and probes.
-   * @throws `storage-failed`
-   */
-  async check(): Promise<ListedObject[]> {
-    const { fence, random, stores } = this.#core
-    const origin = stores.shop.timelines.origin()!
-    const objects: ListedObject[] = []
-    for await (const object of this.#bucket.list(formatFencingPrefix(origin)))
-      if (!object.isDeleted && objects.push(object) === listedMax) break
-    this.#known = await readFencingRecords(this.#bucket, origin, this.#known, objects)
-    const records = listRecords(this.#known)
-    for (const record of records) fence.observe(record)
-    const own = fence.createRecord()
-    if (own !== null && !records.some((one) => one.cluster === own.cluster && fence.isAuthentic(one)))
-      await putFencingRecord(this.#bucket, origin, own, random)
-    return objects
-  }
 }
 
 /**

@@ -58,10 +58,11 @@ export type BucketSettings = {
 
 /** What a directory needs besides the methods of a bucket. Calls end and fail as those do. */
 export interface BackupDirectory {
-  /** Returns an id that is the same on all hosts that share the directory. Prepares a new directory. */
+  /**
+   * Returns an id that is the same on all hosts that share the directory. Prepares a new directory, and deletes
+   * what interrupted writes have left.
+   */
   identify(): Promise<string>
-  /** Deletes the files of interrupted writes that are more than an hour older than `nowMs`. */
-  prune(nowMs: number): Promise<void>
 }
 
 /** Returns whether the key or the server does not allow a request, so that a retry would not help. */

@@ -45,8 +45,8 @@ const tickMs = 1_000
 const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
-/** Another history's record precedes its changes. List often for a while, so that the status shows them soon. */
-const afterFork = { durationMs: 60_000, listingIntervalMs: 10_000 }
+/** Another history uploads its changes just after its record. The writer lists the bucket again this long. */
+const otherHistoryWaitMs = 3_000
 /** How long a shutdown waits for the bucket. A shop with one host is closed meanwhile. */
 const flushTimeoutMs = 3_000
 const retryDelaysMsMax: Record<Task, number> = {
@@ -137,7 +137,7 @@ export class BucketWriter {
   }
 
   #startTasks(): void {
-    const { peers, progress, tasks, stores, clock, everyMs } = this.#context
+    const { peers, progress, tasks, stores, clock, everyMs, historyMonitor } = this.#context
     if (clock.isStopped || stores.shop.lastChange().index === 0) return
     const nowMs = clock.monotonicMs()
     if (!peers.isWriter('listing')) {
@@ -150,10 +150,9 @@ export class BucketWriter {
     const isDetached = this.#log.isDetached()
     // Another writer has skipped entries since the listing.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
-    const hasJustForked = nowMs - this.#context.historyMonitor.foundOtherAtMs < afterFork.durationMs
-    const intervalMsMax = hasJustForked ? afterFork.listingIntervalMs : listingIntervalMsMax
-    const isListingDue =
-      !isListed || isDetached || hasNewGap || nowMs - listedAtMs >= Math.min(everyMs, intervalMsMax)
+    const hasNewHistory = listedAtMs < historyMonitor.foundOtherAtMs + otherHistoryWaitMs
+    const isOld = nowMs - listedAtMs >= Math.min(everyMs, listingIntervalMsMax)
+    const isListingDue = !isListed || isDetached || hasNewGap || hasNewHistory || isOld
     const isLogDue = nowMs - this.#shippedAtMs >= segmentIntervalMsMin
     this.#run('log', isLogDue, () => this.#shipLog())
     this.#run('images', isListed, () => this.#images.ship())

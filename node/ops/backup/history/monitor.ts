@@ -1,13 +1,14 @@
+import type { FencingRecord } from '../../../core/network/handshake.ts'
 import type { StoredHistory } from '../../../core/state/hold-note.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
-import { FencingExchange } from '../bucket/fencing.ts'
-import { createKey, filterObjects, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
-import { listChangesAfter, parseListing } from '../bucket/listing.ts'
+import { putFencingRecord, readFencingRecords } from '../bucket/fencing.ts'
+import { createKey, filterObjects, formatFencingPrefix, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
+import { listChangesAfter, parseListing, take } from '../bucket/listing.ts'
 import { encodeBlock, encodeObject } from '../bucket/objects.ts'
-import type { Bucket, ListedObject } from '../bucket/port.ts'
+import type { Bucket } from '../bucket/port.ts'
 import { findLastChange } from '../bucket/retention.ts'
 import { recordFork, type ForkRows } from './commands.ts'
 import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
@@ -15,6 +16,8 @@ import { replyToProbes } from './signs-of-life.ts'
 
 /** How often a node looks for a jump of its clock, and asks again if its bucket has not responded yet. */
 const retryIntervalMs = 1_000
+/** The most objects that are read of the fencing folder, in which each election leaves a history record. */
+const listedMax = 20_000
 
 /**
  * Connects a node to what its bucket says about the shop. It finds fencing records, tells the node's `Hold`
@@ -24,17 +27,16 @@ const retryIntervalMs = 1_000
 export class HistoryMonitor {
   readonly #core: Core<ForkRows>
   readonly #bucket: Bucket
-  readonly #fencing: FencingExchange
+  readonly #fencingCache = new Map<string, FencingRecord | null>()
   /** The upload of the record for the generation that begins at `index`. */
   #published: { readonly index: LogIndex; readonly done: Promise<void> } | null = null
-  #otherRecordKeys = new Set<string>()
+  #otherRecordCount = 0
   /** The monotonic time at which this node last found a new record of another history. */
   foundOtherAtMs = -Infinity
 
   constructor(core: Core<ForkRows>, bucket: Bucket) {
     this.#core = core
     this.#bucket = bucket
-    this.#fencing = new FencingExchange(core, bucket)
     core.fence.checkStorage = () => this.#check()
     core.hold.requireBackupCheck()
   }
@@ -48,26 +50,36 @@ export class HistoryMonitor {
 
   /** Makes one request, and a few more if the comparison for the hold is due. */
   async #check(): Promise<void> {
-    const { hold, log, raftDriver, stores } = this.#core
+    const { hold, stores } = this.#core
     if (stores.shop.clusterId() === null) return
-    const listing = this.#fencing.check()
-    const records = listing.then((objects) => this.#listRecords(objects))
+    const records = this.#checkFencingFolder()
     await Promise.all([records, hold.check(() => this.#readLaterHistories(records))])
-    if (raftDriver.isStopped) return
-    const others = (await records).filter(({ stamp }) => !belongsTo(stores.shop.generations(), stamp))
-    const keys = new Set(others.map(({ key }) => key))
-    if (!keys.isSubsetOf(this.#otherRecordKeys)) this.foundOtherAtMs = this.#core.clock.monotonicMs()
-    this.#otherRecordKeys = keys
-    // Ignore a failure here, because the writer reports a bucket that can't be written.
-    if (log.isPrimary()) await replyToProbes(this.#bucket, await listing).catch(ignoreExpected)
   }
 
-  /** Returns this cluster's signed history records among the objects of the fencing folder. */
-  async #listRecords(objects: readonly ListedObject[]): Promise<Stored<'history'>[]> {
-    const { signer, stores } = this.#core
-    const { timelines } = await parseListing(this.#bucket, objects)
-    const own = timelines.find(({ cluster }) => cluster === stores.shop.clusterId())
-    return own?.history.filter(({ key }) => isSigned(key, signer)) ?? []
+  /**
+   * Stops this node if another cluster has replaced it, keeps this cluster's own fencing record in the bucket,
+   * and replies to probes. Returns this cluster's signed history records, which are in the same folder.
+   */
+  async #checkFencingFolder(): Promise<Stored<'history'>[]> {
+    const { clock, fence, log, raftDriver, random, signer, stores } = this.#core
+    const bucket = this.#bucket
+    const { origin, cluster } = this.#getId()
+    const objects = await take(bucket.list(formatFencingPrefix(origin)), listedMax)
+    const fencing = await readFencingRecords(bucket, origin, this.#fencingCache, objects)
+    for (const record of fencing) fence.observe(record)
+    if (raftDriver.isStopped) return []
+    const own = fence.createRecord()
+    // Ignore failed uploads here, because the writer reports a bucket that can't be written.
+    if (own !== null && !fencing.some((one) => one.cluster === cluster && fence.isAuthentic(one)))
+      await putFencingRecord(bucket, origin, own, random).catch(ignoreExpected)
+    if (log.isPrimary()) await replyToProbes(bucket, objects).catch(ignoreExpected)
+
+    const timeline = (await parseListing(bucket, objects)).timelines.find((one) => one.cluster === cluster)
+    const records = timeline?.history.filter(({ key }) => isSigned(key, signer)) ?? []
+    const otherCount = records.filter(({ stamp }) => !belongsTo(stores.shop.generations(), stamp)).length
+    if (otherCount > this.#otherRecordCount) this.foundOtherAtMs = clock.monotonicMs()
+    this.#otherRecordCount = otherCount
+    return records
   }
 
   /**

@@ -35,7 +35,7 @@ export type ReplacedShop = { readonly origin: ClusterId; readonly members: reado
  * @throws `storage-failed`
  */
 export async function replyToProbes(bucket: Bucket, objects: readonly ListedObject[]): Promise<void> {
-  const keys = new Set(objects.map(({ key }) => key))
+  const keys = new Set(objects.flatMap(({ key, isDeleted }) => (isDeleted ? [] : key)))
   const open = keys.values().filter((key) => probePattern.test(key) && !keys.has(key + replySuffix))
   for (const key of open.take(repliesMax)) await bucket.put(key + replySuffix, Buffer.from('alive'))
 }

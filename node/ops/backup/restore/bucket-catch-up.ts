@@ -10,15 +10,13 @@ import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { needsOldRules } from '../../../core/state/entry.ts'
 import type { ShopStores } from '../../../modules.ts'
-import type { Random } from '../../../util/clock.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
-import { SoukError, isSoukError } from '../../../util/errors.ts'
+import { SoukError } from '../../../util/errors.ts'
 import { findForkIndex, type Generations } from '../../../util/generations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
-import { findCartList } from '../bucket/backup-plan.ts'
-import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
-import { isSigned, type StoredImage, type TimelineId } from '../bucket/keys.ts'
+import { readFencingRecords } from '../bucket/fencing.ts'
+import { isSigned, type Stored, type StoredImage, type TimelineId } from '../bucket/keys.ts'
 import { listBucket } from '../bucket/listing.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
@@ -26,10 +24,8 @@ import { BucketReader, dateHistories, describeTimeline, listClusters, readSegmen
 import { findLastChange, findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Backup } from '../file.ts'
 import { hasOwnChanges, listHistories, type History } from '../history/histories.ts'
-import { applyDifferential } from './bucket-carts.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
-import { holdOldOrders } from './old-orders.ts'
-import { restoreCarts, snapshotChunks } from './restore.ts'
+import { snapshotChunks } from './restore.ts'
 
 /** A surviving node, as far as a comparison with its backup needs it. */
 export type SurvivorPosition = TimelineId & {
@@ -48,19 +44,11 @@ export type SurvivorPosition = TimelineId & {
 
 /** What catching up depends on. */
 export type CatchUpPorts = Pick<ReplayPorts, 'createFile'> & {
-  readonly random: Random
   readonly images: { has(name: ImageName): boolean; store(name: ImageName, file: Uint8Array): void }
 }
 
 /** An object that can't be read, and the last committed entry before it. */
 type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
-
-type CatchUpResult = {
-  /** The damage that has ended the catching up before `reachIndex`, or null. */
-  readonly damage: LogDamage | null
-  /** Merges the backup's carts, once the orders are applied. Resolves with the reasons why some are missing. */
-  readonly addCarts?: () => Promise<string[]>
-}
 
 /** What the shop's backup has that a survivor lacks. */
 export type BackupComparison = {
@@ -70,8 +58,11 @@ export type BackupComparison = {
   readonly clusters: ClusterIndexes
   /** One line for each history that has changes which `catchUp` can't add. */
   readonly lacks: readonly string[]
-  /** Stores the missing images, and the entries through `reachIndex`. Null if the backup can add nothing. */
-  readonly catchUp: ((stores: ShopStores, ports: CatchUpPorts) => Promise<CatchUpResult>) | null
+  /**
+   * Stores the missing images, and the entries through `reachIndex`. Resolves with the damage that ends the
+   * entries early, or null. The carts stay those of the survivor.
+   */
+  catchUp?(stores: ShopStores, ports: CatchUpPorts): Promise<LogDamage | null>
 }
 
 /** How a survivor gets to the end of the history that continues it. */
@@ -79,8 +70,8 @@ type Plan = {
   readonly history: History
   /** The last committed entry that the survivor shares with the history. */
   readonly sharedIndex: LogIndex
-  /** Whether the newest full backup must replace the survivor's rows before the segments can follow. */
-  readonly needsBackup: boolean
+  /** The full backup that must replace the survivor's rows before the segments can follow, or null. */
+  readonly backup: Stored<'full'> | null
   readonly reachIndex: LogIndex
 }
 
@@ -99,7 +90,7 @@ function planCatchUp(history: History, survivor: SurvivorPosition, committedInde
   // Never replace the survivor's rows with a backup that somebody without the secret may have planted.
   const isTrusted = backup !== undefined && (signer === null || isSigned(backup.key, signer))
   const byBackup = isTrusted && byLog < findLastChange(history) ? findReach(history, backup).index : 0
-  return { history, sharedIndex, needsBackup: byBackup > byLog, reachIndex: Math.max(byLog, byBackup) }
+  return { history, sharedIndex, backup: byBackup > byLog ? backup! : null, reachIndex: Math.max(byLog, byBackup) }
 }
 
 /** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
@@ -169,44 +160,23 @@ async function catchUpHistory(
   plan: Plan,
   stores: ShopStores,
   ports: CatchUpPorts,
-): Promise<CatchUpResult> {
-  const { history: timeline, sharedIndex, needsBackup } = plan
+): Promise<LogDamage | null> {
+  const { history: timeline, sharedIndex, backup } = plan
   const { log, shop } = stores
-  const manifest = listCompleteBackups(timeline).at(-1)
-  const hasNewerCarts = manifest && (findCartList(timeline, manifest) ?? manifest).index > sharedIndex
-  const full =
-    needsBackup || hasNewerCarts ? await downloadBackup({ reader, timeline }, [manifest!], ports) : null
-  if (needsBackup) {
-    if (typeof full === 'string') return { damage: { description: full, reachIndex: sharedIndex } }
+  if (backup !== null) {
+    const full = await downloadBackup({ reader, timeline }, [backup], ports)
+    if (typeof full === 'string') return { description: full, reachIndex: sharedIndex }
     // A backup that is older than the survivor's rows may replace them only if intact segments lead beyond them.
-    const damage = await copyEntries(reader, plan, { afterIndex: manifest!.index }, () => undefined)
-    if (damage !== null && damage.reachIndex <= sharedIndex)
-      return { damage: { ...damage, reachIndex: sharedIndex } }
-    await installBackup(stores, full!.backup)
+    const damage = await copyEntries(reader, plan, { afterIndex: backup.index }, () => undefined)
+    if (damage !== null && damage.reachIndex <= sharedIndex) return { ...damage, reachIndex: sharedIndex }
+    await installBackup(stores, full.backup)
   }
   const { index, term, config } = shop.applied()
   // An earlier attempt may have been interrupted between installing the backup and emptying the log.
   if (!log.covers({ index, term })) log.rewindTo(index, term, config)
   // Start at the applied index, so that entries which the survivor only infers to be committed are compared too.
-  const range = { afterIndex: index, knownIndex: needsBackup ? index : sharedIndex }
-  const damage = await copyEntries(reader, plan, range, (entries) => appendCommitted(log, entries))
-  const addCarts = async (): Promise<string[]> => {
-    if (full === null || typeof full === 'string') return full === null ? [] : [full]
-    const notes: string[] = []
-    const onDamage = (note: string): void => void notes.push(note)
-    try {
-      const index = damage?.reachIndex ?? plan.reachIndex
-      const { backup, cartsIndex } = await applyDifferential(full, { reader, timeline, index, onDamage })
-      restoreCarts(stores, backup, cartsIndex, ports.random)
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      onDamage(error.message)
-    }
-    // The backup's carts may have pending orders, which need a review too.
-    holdOldOrders(stores)
-    return notes
-  }
-  return { damage, addCarts }
+  const range = { afterIndex: index, knownIndex: backup === null ? sharedIndex : index }
+  return await copyEntries(reader, plan, range, (entries) => appendCommitted(log, entries))
 }
 
 async function copyImages(reader: BucketReader, all: readonly StoredImage[], { images }: CatchUpPorts) {
@@ -231,7 +201,7 @@ export async function compareWithBucket(
 ): Promise<BackupComparison> {
   const { origin, cluster, changedIndex, committedIndex, generations } = survivor
   const listing = await listBucket(bucket, { withDeleted: true })
-  const records = listRecords(await readFencingRecords(bucket, origin))
+  const records = await readFencingRecords(bucket, origin)
   const histories = await listHistories(
     bucket,
     listing.timelines.filter((timeline) => timeline.origin === origin),
@@ -264,7 +234,7 @@ export async function compareWithBucket(
         listing.images.filter((image) => image.origin === origin),
         ports,
       )
-      return plan === null ? { damage: null } : await catchUpHistory(reader, plan, stores, ports)
+      return plan && (await catchUpHistory(reader, plan, stores, ports))
     },
   }
 }

@@ -11,7 +11,7 @@ import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { seePage } from '../../../util/pages.ts'
-import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
+import { readFencingRecords } from '../bucket/fencing.ts'
 import {
   filterObjects,
   describeEncryption,
@@ -395,14 +395,14 @@ export async function restoreFromBucket(
 ): Promise<BucketRestore> {
   const origins = new Set(listing.timelines.map(({ origin }) => origin))
   const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
-  const records = stored.flatMap(listRecords)
+  const records = stored.flat()
   const timelines = await listHistories(bucket, listing.timelines)
   const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
   const { target, head, kept, others } = chooseTimeline(timelines, records, wanted)
   const offer = (other: History): string =>
     `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
-  const listReplaced = () => listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
+  const listReplaced = () => listClusters(related, stored[[...origins].indexOf(target.origin)]!)
   try {
     const timelines = [...new Set([target, ...kept])]
     const restore = new Restore(bucket, { ...listing, timelines }, choice, { ...ports, listReplaced })

@@ -100,13 +100,8 @@ export function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
   for (const { kind, bytes } of parts()) if (kind === 'shop') yield bytes
 }
 
-/**
- * Adds a backup's carts to `local.db`, and merges them with the carts that are there. The backup's carts are
- * at least as new as the log entry `cartsIndex`.
- * @throws `disk-full`, or `too-large` if a merged cart exceeds the size limit.
- */
-export function restoreCarts(
-  { local, shop }: Pick<ShopStores, 'local' | 'shop'>,
+function restoreCarts(
+  { local, shop }: RestoringStores,
   { carts }: Backup,
   cartsIndex: LogIndex,
   random: Random,
@@ -119,11 +114,7 @@ export function restoreCarts(
       own.reduce((one, other) => mergeCartRows(one, other, random)),
     )
     local.transaction(() => {
-      for (const row of rows.filter(({ user }) => !local.isErased(user))) {
-        const restored = isBought(row) ? clearCartRow(row, random) : row
-        const own = local.carts.content(row.user)
-        local.carts.put(own === null ? restored : mergeCartRows({ ...row, ...own }, restored, random))
-      }
+      for (const row of rows) local.carts.put(isBought(row) ? clearCartRow(row, random) : row)
     })
   }
 }

@@ -18,7 +18,6 @@ async function startWithMounts(mounts: Record<string, number>) {
         if (!(node in mounts)) throw new SoukError('storage-failed', 'not mounted')
         return String(mounts[node])
       },
-      prune: async () => undefined,
     }
     const connected = { ...bucket.connect(node, clock, world), url: `/mnt/${node}` }
     return { bucket: connected, directory, everyMs: 10_000, keep: 1, keepDays: 0 }

@@ -292,7 +292,7 @@ describe('souk recover', () => {
   test.for([
     ['the log', 24],
     ['a full backup, because retention has deleted the log', 1],
-  ] as const)('brings images, carts and erasures back with %s', async ([, keep]) => {
+  ] as const)('brings images and erasures back, and keeps the carts of the hold, with %s', async ([, keep]) => {
     const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
     const host = cluster.primary!
     const erasedUser = cluster.guest()
@@ -303,14 +303,13 @@ describe('souk recover', () => {
     const user = cluster.guest()
     await cluster.run(host.api.orders.change(id, { to: 'shipped' }))
     await cluster.run(host.api.erasures.erase('erased@example.test'))
-    await cluster.add(user, host, 2)
     await cluster.runFor(25_000)
     boot()
     await waitForHold(cluster)
     await cluster.add(user, host, 1)
     await recover(cluster, { bucket })
     expect(host.stores.shop.orders.get(id)!.contact).toBeFalsy()
-    expect(cluster.quantities(user)).toEqual([3])
+    expect(cluster.quantities(user)).toEqual([1])
     await cluster.poll('the erased cart is gone', () => host.stores.local.isErased(erasedUser))
     await cluster.poll('it has the image', () => host.parts.imageInventory.has(image))
   })

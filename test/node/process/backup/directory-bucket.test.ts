@@ -16,7 +16,6 @@ import { createAccountId, type ClusterId } from '../../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 
-const noon = Date.UTC(2026, 0, 31, 12)
 const origin = 'a'.repeat(32) as ClusterId
 const bytes = Buffer.from('content')
 
@@ -64,10 +63,11 @@ test('the file of an interrupted write is deleted after an hour', async () => {
   const id = await directory.identify()
   const marker = join(path, '.souk-backups')
   writeFileSync(join(marker, '1.part'), '')
-  utimesSync(join(marker, '1.part'), new Date(noon), new Date(noon))
-  await directory.prune(noon)
+  await directory.identify()
   expect(readdirSync(marker)).toEqual(['1.part', id])
-  await directory.prune(noon + 2 * hourMs)
+  const twoHoursAgo = new Date(Date.now() - 2 * hourMs)
+  utimesSync(join(marker, '1.part'), twoHoursAgo, twoHoursAgo)
+  await directory.identify()
   expect(readdirSync(marker)).toEqual([id])
 })
 

@@ -178,7 +178,8 @@ export class S3Bucket implements Bucket {
     { after, isShallow }: ListOptions,
     { query, root, start, markers }: (typeof listings)[keyof typeof listings],
   ): AsyncGenerator<ListedObject> {
-    const path = `?${query}&prefix=${encodeURIComponent(this.#prefix + prefix)}${isShallow ? '&delimiter=%2F' : ''}`
+    const delimiter = isShallow ? '&delimiter=%2F' : ''
+    const path = `?${query}&prefix=${encodeURIComponent(this.#prefix + prefix)}${delimiter}`
     let position = after === undefined ? '' : `&${start}=${encodeURIComponent(this.#prefix + after)}`
     const itemsByKey = new Map<string, Fields[]>()
     for (let pages = 0; pages < listingPagesMax; pages += 1) {

@@ -112,7 +112,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
     expect(await bucket.get(key)).toBeNull()
   })
 
-  test('a shop with more than 1,000 deleted segments reports no damage, and restores every order', async () => {
+  test('more than 1,000 deleted segments hide no order from the node or from a restore', async () => {
     const { url, env, bucket, turnVersioningOn } = await createBucket('busy')
     await turnVersioningOn()
     await withCluster({ nodes: 1, env }, async (cluster) => {

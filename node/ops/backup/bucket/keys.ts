@@ -106,19 +106,12 @@ export function formatIndex(index: LogIndex): string {
 }
 
 /** Returns the folder of one kind of a timeline's objects, with a trailing slash. */
-export function formatFolder(id: TimelineId, kind: Kind): string {
-  const parent =
-    kind === 'history' ? `${formatFencingPrefix(id.origin)}${id.cluster}/` : formatClusterPrefix(id)
-  return `${parent}${kind}/`
+export function formatFolder({ origin, cluster }: TimelineId, kind: Kind): string {
+  return `${root}${origin}/${kind === 'history' ? 'fencing/' : ''}${cluster}/${kind}/`
 }
 
 function getStampIndex(fields: { readonly [name: string]: number | undefined }): LogIndex {
   return Math.max(fields['through'] ?? fields['index'] ?? 0, fields['changedIndex'] ?? 0)
-}
-
-/** Returns what the keys of a cluster's objects start with, except those of its history records. */
-export function formatClusterPrefix({ origin, cluster }: TimelineId): string {
-  return `${root}${origin}/${cluster}/`
 }
 
 /** Returns the start of an image's key, or without `name` the folder of the shop's images. */

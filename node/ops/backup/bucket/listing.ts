@@ -162,12 +162,13 @@ export async function extendLog<One extends StoredTimeline & Partial<Pick<Histor
   return { ...history, log: sortByKey(log.concat(history.log)) }
 }
 
-/** Lists a folder other than that of the log. A long listing starts at the oldest object that still exists. */
+/** Lists a folder other than that of the log. A long listing starts at the oldest object that exists. */
 async function listFolder(bucket: Bucket, folder: string, { isThorough }: ListingScope) {
   const page = await take(bucket.list(folder), isThorough ? Infinity : objectsPerPage)
   if (isThorough || page.length < objectsPerPage) return page
   const [oldest] = sortByKey(await Array.fromAsync(bucket.list(folder, { skipsDeleted: true })))
-  const after = oldest?.key.split('-')[0] ?? folder
+  // This sorts just before the oldest index. With an existing key, rclone would skip by the time of writing.
+  const after = oldest?.key.split('-')[0]!.slice(0, -1) ?? folder
   return await Array.fromAsync(bucket.list(folder, { after }))
 }
 

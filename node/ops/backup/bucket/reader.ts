@@ -86,8 +86,8 @@ function hasReplaced(one: DatedTimeline, other: DatedTimeline, records: readonly
  * Returns `all` histories that have a backup, oldest first, and those that were not given up (`kept`).
  *
  * A bucket with versioning still lists a history that was discarded, or a trial shop from before the bucket
- * was emptied. Such a history is given up: it is deleted, and competes with one that exists. A deleted history
- * without such a competitor is kept, because a thief may have deleted it.
+ * was emptied. Such a history is given up: it is deleted, and competes with one that exists. A deleted
+ * history without such a competitor is kept, because a thief may have deleted it.
  */
 export function dateHistories(histories: readonly History[], records: readonly FencingRecord[]) {
   const all = histories

@@ -376,9 +376,10 @@ class Restore {
           )
       }
     }
+    const oldest = timeline.full.find(isReadable) ?? timeline.full[0]!
     this.#notes.push(
       `objects checked: ${reader.checked.size}; ` +
-        `the backups go back to ${formatInstant((timeline.full.find(isReadable) ?? timeline.full[0]!).changedAtMs)}`,
+        `the backups go back to ${formatInstant(oldest.changedAtMs)}`,
     )
   }
 }

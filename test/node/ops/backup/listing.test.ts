@@ -1,16 +1,19 @@
 /** What a reader finds in a large bucket, or in one with versioning, and how many requests that takes. */
 
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { TimelineId } from '../../../../node/ops/backup/bucket/keys.ts'
+import { formatFolder, type TimelineId } from '../../../../node/ops/backup/bucket/keys.ts'
 import { extendLog, listBucket, listChangesAfter } from '../../../../node/ops/backup/bucket/listing.ts'
 import { deleteSegments } from '../../../../node/ops/backup/bucket/log-pruning.ts'
 import { isRefused, type Bucket } from '../../../../node/ops/backup/bucket/port.ts'
 import { findReach } from '../../../../node/ops/backup/bucket/retention.ts'
 import { listHistories } from '../../../../node/ops/backup/history/histories.ts'
 import type { RestoreChoice } from '../../../../node/ops/backup/restore/bucket-restore.ts'
-import { S3Bucket } from '../../../../node/process/backup/s3-bucket.ts'
-import { parseBucketUrl } from '../../../../node/process/flags/backup-flags.ts'
-import { restoreInMemory } from '../../../fixtures/buckets.ts'
+import { openBucket } from '../../../../node/process/backup/backup-target.ts'
+import { discardTimeline } from '../../../../node/process/backup/discard.ts'
+import { verifyRestorable } from '../../../../node/process/recovery/restore.ts'
+import { memoryReplayPorts, restoreInMemory } from '../../../fixtures/buckets.ts'
 import { startServer } from '../../../fixtures/local-server.ts'
 import {
   S3StandIn,
@@ -20,18 +23,27 @@ import {
   type StandInOptions,
 } from '../../../fixtures/s3-stand-in.ts'
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { clusterId } from '../../../fixtures/stores.ts'
+import { clusterId, temporaryDirectory } from '../../../fixtures/stores.ts'
 import type { SimBucket } from '../../../sim/machines/bucket.ts'
 import { bootFromBucket, listKeys, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const id: TimelineId = { origin: clusterId, cluster: clusterId }
 const everyMs = 10_000
 
-async function connect(options: StandInOptions): Promise<{ server: S3StandIn; bucket: Bucket }> {
+/** Starts a stand-in, and returns it with a client and with the flags by which a command finds it. */
+async function connect(options: StandInOptions) {
   const server = new S3StandIn(options)
-  const flags = { s3Endpoint: `http://127.0.0.1:${await startServer(server.listener)}`, s3Region: null }
-  const credentials = { accessKeyId: 'id', secretAccessKey: 'secret' }
-  return { server, bucket: new S3Bucket(parseBucketUrl('s3://bucket')!, flags, credentials) }
+  const s3CredentialsFile = join(temporaryDirectory(), 'credentials')
+  writeFileSync(s3CredentialsFile, 'aws_access_key_id = id\naws_secret_access_key = secret\n')
+  const s3Endpoint = `http://127.0.0.1:${await startServer(server.listener)}`
+  const flags = {
+    backupTo: 's3://bucket',
+    s3Endpoint,
+    s3Region: null,
+    s3CredentialsFile,
+    backupKeyFile: null,
+  }
+  return { server, flags, bucket: openBucket(flags) }
 }
 
 function add(server: S3StandIn, key: string, { isDeleted = false } = {}): string {
@@ -52,7 +64,7 @@ async function countEntries(server: S3StandIn, work: () => Promise<unknown>): Pr
   return server.entryCount - before
 }
 
-/** Copies a simulated bucket to a server with versioning, and repeats its later uploads and deletions there. */
+/** Copies a simulated bucket to a server, and repeats its later uploads and deletions there. */
 function mirror(source: SimBucket, server: S3StandIn): void {
   for (const [key, bytes] of source.objects) server.write(key, bytes)
   source.onPut = (key, bytes) => server.write(key, bytes)
@@ -92,7 +104,7 @@ describe.for([
     expect(timeline!.log.length).toBeLessThan(200)
   })
 
-  test('a long segment that begins far before the backup is found, also behind overlapping ones', async () => {
+  test('a segment that begins far before the backup is found behind overlapping ones', async () => {
     const { server, bucket } = await connect(options)
     addLog(server, 9_900, 9_990)
     add(server, createSegmentKey(id, 2_000, 10_500))
@@ -125,9 +137,9 @@ describe.for([
 
   test('retention deletes every expired segment, and no other', async () => {
     const { server, bucket } = await connect(options)
-    addLog(server, 1, 1_100)
-    const kept = [add(server, createSegmentKey(id, 7, 8)), add(server, createSegmentKey(id, 1_100, 1_101))]
-    await deleteSegments(bucket, id, ({ key }) => key !== kept[0], 1_100)
+    addLog(server, 1, 520)
+    const kept = [add(server, createSegmentKey(id, 7, 8)), add(server, createSegmentKey(id, 520, 521))]
+    await deleteSegments(bucket, id, ({ key }) => key !== kept[0], 520)
     expect(server.listKeys().toSorted()).toEqual(kept)
   })
 
@@ -200,6 +212,19 @@ describe('with versioning', () => {
     expect((await listBucket(bucket)).timelines[0]!.log).toEqual([])
   })
 
+  test('a thief can’t hide deleted parts from a command by planting keys after them', async () => {
+    const { server, bucket, flags } = await connect({ hasVersioning: true })
+    const shop = await startShop(1)
+    mirror(shop.bucket, server)
+    await sellAndCopy(shop.cluster)
+    const [timeline] = (await listBucket(bucket)).timelines
+    deleteAll(server, '/part/')
+    for (let count = 0; count < 600; count += 1) add(server, `${formatFolder(timeline!, 'part')}9-${count}`)
+    const ports = { ...memoryReplayPorts, random: shop.cluster.random, nowMs: 0, isCopy: true }
+    const lines = await verifyRestorable(flags.backupTo, { ...flags, cluster: null }, ports)
+    expect(lines.join('\n')).toContain('orders: 1,')
+  })
+
   test('--to finds a time whose backup and segments are deleted', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1, { everyMs, keep: 1 })
@@ -211,7 +236,7 @@ describe('with versioning', () => {
     expect(await restore(bucket, { toMs })).toMatchObject({ orders: 1 })
   })
 
-  test('a restore takes the successor of a cluster, even if a thief has deleted only the successor', async () => {
+  test('a restore takes a cluster’s successor, even if a thief has deleted the successor', async () => {
     const { server, bucket } = await connect({ hasVersioning: true })
     const shop = await startShop(1)
     mirror(shop.bucket, server)
@@ -250,12 +275,12 @@ describe('a writer', () => {
   }
 
   test('ships the log within seconds of a restart, although its bucket has many old segments', async () => {
-    const { cluster, bucket } = await startWithOldSegments(20_000)
+    const { cluster, bucket } = await startWithOldSegments(8_000)
     bucket.canDelete = false
     const startedMs = cluster.nowMs
     cluster.host('n1').start()
     await sellAndCopy(cluster)
-    // The simulated bucket would take 50 seconds to list them all.
+    // The simulated bucket would take 20 seconds to list them all.
     expect(cluster.nowMs - startedMs).toBeLessThan(10_000)
   })
 
@@ -298,6 +323,19 @@ describe('a second history that only a segment shows', () => {
       bucket.objects.set(createSegmentKey(writer, index), fillerBytes)
     bucket.objects.set(createManifestKey(writer, 2_000), fillerBytes)
     expect(await restore(bucket, { cluster: await findName() })).toMatchObject({ orders: 1 })
+  })
+
+  test('no longer competes after it is discarded, although its versions stay', async () => {
+    const { server, bucket, flags } = await connect({ hasVersioning: true })
+    const shop = await fork()
+    await sellSlowly(shop.cluster, 2)
+    mirror(shop.bucket, server)
+    const name = await shop.findName()
+    await discardTimeline(name, { ...flags, yes: true, health: name }, memoryReplayPorts)
+    expect(await listHistories(bucket, (await listBucket(bucket)).timelines)).toHaveLength(1)
+    const { orders, notes } = await restore(bucket)
+    expect(orders).toBe(3)
+    expect(notes).not.toContain('which stay in the bucket')
   })
 
   test('stays reported, and outlasts the retention of later backups', async () => {

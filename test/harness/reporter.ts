@@ -11,10 +11,12 @@ import {
   type TestSpecification,
 } from 'vitest/node'
 import { formatMissing } from './requirements.ts'
-import { seed, tier } from './settings.ts'
+import { hasFullCases, seed, tier } from './settings.ts'
 
 const slowestFilesCount = 5
 const messageLengthMax = 500
+/** The variables that repeat this run. */
+const settings = `SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed}${hasFullCases ? ' SOUK_TEST_CASES=full' : ''}`
 
 type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
 
@@ -24,7 +26,7 @@ export class Reporter extends DefaultReporter {
 
   override onTestRunStart(specifications: readonly TestSpecification[]): void {
     super.onTestRunStart(specifications)
-    this.log(` SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed}`)
+    this.log(` ${settings}`)
     for (const [name, { length }] of Map.groupBy(specifications, ({ project }) => project.name))
       this.#projects.set(name, { files: length, filesLeft: length, startMs: null })
   }
@@ -62,7 +64,7 @@ export class Reporter extends DefaultReporter {
     const failed = modules.filter((module) => module.state() === 'failed')
     if (failed.length > 0) {
       const files = failed.map(({ relativeModuleId }) => relativeModuleId).join(' ')
-      this.log(`Replay: SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed} npm run vitest -- ${files}`)
+      this.log(`Replay: ${settings} npm run vitest -- ${files}`)
     }
     const skipped = modules
       .flatMap(({ children }) => [...children.allTests()])

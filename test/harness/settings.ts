@@ -1,4 +1,4 @@
-/** The tier and the seed of this test run, from `SOUK_TEST_TIER` and `SOUK_TEST_SEED`. */
+/** The settings of this test run, from the variables `SOUK_TEST_*`. See test/README.md. */
 
 import { z } from 'zod'
 
@@ -11,6 +11,8 @@ export type Tier = (typeof tiers)[number]
 const environment = z
   .object({
     SOUK_TEST_TIER: z.enum(tiers).default('all'),
+    SOUK_TEST_CASES: z.enum(['few', 'full']).default('few'),
+    SOUK_TEST_RESUME: z.stringbool().default(false),
     SOUK_TEST_SEED: z.coerce
       .number()
       .int()
@@ -23,10 +25,16 @@ const environment = z
 /** The tier of this test run. */
 export const tier: Tier = environment.SOUK_TEST_TIER
 
-/** The seed of every randomized test. It is 1 unless `npm run test:all` or a replay sets it. */
+/** The seed of every randomized test. It is 1 unless `npm run soak` or a replay sets it. */
 export const seed: number = environment.SOUK_TEST_SEED
 
-/** Returns how many random cases a test runs: `full` in the tier `all`, else `few`, by default a tenth. */
+/** Whether tests run all their random cases, at full size and without shortcuts, as in `npm run soak`. */
+export const hasFullCases: boolean = environment.SOUK_TEST_CASES === 'full'
+
+/** Whether the run skips the files that have already passed, as `npm run test:all` does. */
+export const isResumable: boolean = environment.SOUK_TEST_RESUME
+
+/** Returns how many random cases a test runs: `full` with {@link hasFullCases}, and otherwise `few`. */
 export function cases(full: number, few = Math.ceil(full / 10)): number {
-  return tier === 'all' ? full : few
+  return hasFullCases ? full : few
 }

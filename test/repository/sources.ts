@@ -11,12 +11,12 @@ import { parseAst } from 'vitest/node'
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
-/** Returns the paths of all tracked and unignored files, relative to the root. */
-export function repositoryFiles(): string[] {
+/** Returns the paths of all tracked and unignored files, relative to the root of the working tree. */
+export function repositoryFiles(tree = root): string[] {
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard']
-  const listed = execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 })
+  const listed = execFileSync('git', args, { cwd: tree, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 })
   const files = new Set(listed.split('\0').filter((path) => path !== ''))
-  return [...files].filter((path) => existsSync(join(root, path))).toSorted()
+  return [...files].filter((path) => existsSync(join(tree, path))).toSorted()
 }
 
 export type Import = {

@@ -14,7 +14,7 @@ import { every } from '../../../../node/util/timing.ts'
 import { takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
-import { tier } from '../../../harness/settings.ts'
+import { hasFullCases } from '../../../harness/settings.ts'
 import { slowDownImages } from '../../../sim/faults/losses.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
@@ -73,8 +73,8 @@ test(
       const startedAtMs = cluster.nowMs
       const isHealthy = (): boolean =>
         cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.')
-      // The full run checks after every event.
-      await cluster.poll('some node says that all is well', isHealthy, tier === 'all' ? 0 : 20)
+      // A run with the full cases checks after every event.
+      await cluster.poll('some node says that all is well', isHealthy, hasFullCases ? 0 : 20)
       expect(added.images.files.size).toBe(300)
       // Sequential transfers would take 30 seconds.
       expect(cluster.nowMs - startedAtMs).toBeLessThan(8_000)

@@ -88,7 +88,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
   test.for(stories)('$story', { timeout: 300_000 }, async ({ story, refund, chargeback }) => {
     let shop!: GatewayShop
     const all = listSequences(story.length)
-    // Outside the tier `all`, six sequences have each way at the first step, and each at the last.
+    // Without the full cases, six sequences have each way at the first step, and each at the last.
     const stride = cases(1, story.length === 1 ? 1 : ways.length ** (story.length - 1) + 1)
     for (const [count, sequence] of all.filter((_, index) => index % stride === 0).entries()) {
       if (count % ordersPerShop === 0) shop = await startWithoutPolling()

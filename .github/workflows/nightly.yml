@@ -19,14 +19,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Each command takes a new seed, and prints how to replay a failure.
+        # Each command prints how to replay a failure. All but the first take new seeds.
         include:
           - name: All tests
             command: >-
               .ci/install-programs --all && scripts/install-s3-servers && scripts/install-pebble &&
               npm run test:all
-          - name: Simulations
-            command: npm run sim -- --from "$(npm run -s seed)" --seeds 2000 --quiet
+          - name: Soak
+            command: npm run soak -- --minutes 240
           - name: Short chaos run
             command: npm run chaos
           - name: Chaos

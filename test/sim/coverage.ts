@@ -10,7 +10,7 @@ const coverageSeedsMin = 50
  * A run that has missed a mark takes further seeds, up to this many. A mark that occurs in one seed of thirty
  * is missed by 100 seeds once in 30 runs, and by 300 once in 26,000.
  */
-const coverageSeedsMax = 300
+export const coverageSeedsMax = 300
 /** The `rare` events occur in about one run of thirty, and are required only from this many seeds on. */
 const rareSeedsMin = 500
 const rare = ['orders decided refused already-sold']

@@ -1,11 +1,11 @@
 /**
  * The simulator's command line (`npm run sim`). Exits with 1 if a guarantee is violated, or if a run of 50 or
- * more seeds misses a coverage mark. Each failure prints the command that replays it.
+ * more seeds (300 with `--minutes`) misses a coverage mark. Each failure prints the command that replays it.
  */
 
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import { countSeedsMax, findMissedCoverage } from './coverage.ts'
+import { countSeedsMax, coverageSeedsMax, findMissedCoverage } from './coverage.ts'
 import { runSeeds } from './jobs.ts'
 import { runSeed, type SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
@@ -13,9 +13,13 @@ import { countTraffic } from './traffic.ts'
 
 const usage = `\
 npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time
+npm run sim -- --minutes M [--from S] [--jobs J] [--quiet]   runs seeds until M minutes have passed
 npm run sim -- --seed S [--trace]                         runs one seed; --trace prints its events
 npm run sim -- --traffic N                                counts the messages of N nodes, idle and per visit
 SIM_NODES=2 npm run sim …                                 starts every run with two nodes`
+
+/** The most seeds that a run with `--minutes` takes. Two cores need days for that many. */
+const timedSeedsMax = 100_000
 
 type Totals = { [name: string]: number }
 
@@ -31,15 +35,18 @@ function report(title: string, totals: Totals): void {
   console.log([title, ...lines].join('\n'))
 }
 
+/** Returns the command that runs the simulator with these flags, and with this run's number of nodes. */
+function formatCommand(flags: string): string {
+  const nodes = process.env['SIM_NODES']
+  return `${nodes === undefined ? '' : `SIM_NODES=${nodes} `}npm run sim -- ${flags}`
+}
+
 function printReport({ seed, result, failures }: SeedReport, trace: boolean): void {
   if (trace) console.log(result.events.join('\n'))
   if (failures.length === 0) return
   console.log(`seed ${seed} FAILED`)
   for (const failure of failures) console.log(`  ${failure}`)
-  const nodes = process.env['SIM_NODES']
-  console.log(
-    `  replay: ${nodes === undefined ? '' : `SIM_NODES=${nodes} `}npm run sim -- --seed ${seed} --trace`,
-  )
+  console.log(`  replay: ${formatCommand(`--seed ${seed} --trace`)}`)
 }
 
 function parseInteger(flag: string, text: string, min: number): number {
@@ -49,12 +56,21 @@ function parseInteger(flag: string, text: string, min: number): number {
   return value
 }
 
+/** Returns when a run with `--minutes` ends, by `performance.now()`, or null without the flag. */
+function parseDeadlineMs(text: string | undefined): number | null {
+  if (text === undefined) return null
+  const minutes = Number(text)
+  if (!Number.isFinite(minutes) || minutes < 0) throw new Error('--minutes must be a number of at least 0')
+  return performance.now() + minutes * 60_000
+}
+
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       seeds: { type: 'string', default: '20' },
       from: { type: 'string', default: '1' },
       seed: { type: 'string' },
+      minutes: { type: 'string' },
       traffic: { type: 'string' },
       jobs: { type: 'string', default: `${availableParallelism()}` },
       trace: { type: 'boolean', default: false },
@@ -70,6 +86,7 @@ async function main(): Promise<number> {
     values.seed === undefined ? parseInteger('from', values.from, 0) : parseInteger('seed', values.seed, 0)
   const count = values.seed === undefined ? parseInteger('seeds', values.seeds, 1) : 1
   const jobs = parseInteger('jobs', values.jobs, 1)
+  const deadlineMs = parseDeadlineMs(values.minutes)
   let finished = 0
   const faults: Totals = {}
   const tally: Totals = {}
@@ -92,12 +109,27 @@ async function main(): Promise<number> {
     addTo(sums, pickSums(result))
     if (values.seed !== undefined) console.log(`trace of seed ${seed}: ${result.trace.toString(16)}`)
   }
-  const findMissing = (): string[] => findMissedCoverage({ faults, tally, totals, seen }, faultNames, count)
+  // A timed run can't take further seeds to hit a missed mark. So it checks the marks only if it has run so
+  // many seeds that a miss is no longer a matter of chance.
+  const isTooShort = (): boolean => deadlineMs !== null && finished < coverageSeedsMax
+  const findMissing = (): string[] =>
+    isTooShort()
+      ? []
+      : findMissedCoverage(
+          { faults, tally, totals, seen },
+          faultNames,
+          deadlineMs === null ? count : finished,
+        )
+  const isDone = (): boolean =>
+    deadlineMs === null
+      ? finished >= count && (failed.length > 0 || findMissing().length === 0)
+      : performance.now() >= deadlineMs
+  const seedsMax = deadlineMs === null ? countSeedsMax(count) : timedSeedsMax
   if (values.seed !== undefined) take(await runSeed(from, values.trace))
   else
-    for await (const reported of runSeeds(from, countSeedsMax(count), jobs)) {
+    for await (const reported of runSeeds(from, seedsMax, jobs)) {
       take(reported)
-      if (finished >= count && (failed.length > 0 || findMissing().length === 0)) break
+      if (isDone()) break
     }
   const seconds = (performance.now() - startedMs) / 1_000
   if (!values.quiet) {
@@ -114,8 +146,11 @@ async function main(): Promise<number> {
       `${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / finished).toFixed(2)} s each)`,
   )
   const missing = findMissing()
-  if (missing.length > 0)
+  if (isTooShort()) console.log(`The coverage marks were not checked: that needs ${coverageSeedsMax} seeds.`)
+  if (missing.length > 0) {
     console.log(`FAILED: coverage marks missed in ${finished} runs: ${missing.join(', ')}`)
+    console.log(`  replay: ${formatCommand(`--from ${from} --seeds ${finished}`)}`)
+  }
   return failed.length > 0 || missing.length > 0 ? 1 : 0
 }
 

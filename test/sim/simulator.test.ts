@@ -19,6 +19,7 @@ test.for([
   ['main.ts', '--seeds', '0'],
   ['main.ts', '--seeds', 'many'],
   ['main.ts', '--jobs', '0'],
+  ['main.ts', '--minutes', 'many'],
   ['order-steps.ts', '--victim', 'nobody'],
 ] as const)('%s %s %s would run nothing, and fails', async ([program, flag, value], { signal }) => {
   await expect(runSimulator(program, [flag, value], { signal })).rejects.toThrow(`${flag} must be`)

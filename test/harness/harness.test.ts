@@ -1,8 +1,11 @@
 /** Tests the harness: every test file belongs to a tier, and skipped or killed tests are reported. */
 
-import { describe, expect, test } from 'vitest'
-import { repositoryFiles } from '../repository/sources.ts'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test, type RunnerTask } from 'vitest'
+import { repositoryFiles, root } from '../repository/sources.ts'
 import { isTestInTier, selectProjects } from './projects.ts'
+import { selectTasks } from './reporter.ts'
 import { findMissing, formatMissing, program, type Requirement } from './requirements.ts'
 import { runProgram } from './run-program.ts'
 import { tiers, type Tier } from './settings.ts'
@@ -39,6 +42,18 @@ describe('tiers', () => {
     const run = new Set([...listFiles('quick'), ...listFiles('gate')])
     const others = testFiles.filter((path) => !run.has(path))
     expect(others.filter((path) => !/^test\/(processes|browser|chaos|sim)\//.test(path))).toEqual([])
+  })
+
+  test('the summary of a run leaves out the tests of other tiers, also within a suite', () => {
+    const file = { name: 'test/crdt/new.test.ts' }
+    const [quick, scale] = [[], ['scale']].map((tags) => ({ type: 'test', file, tags }))
+    const tasks = [scale, { type: 'suite', tasks: [quick, scale] }] as RunnerTask[]
+    expect(selectTasks(tasks, 'quick')).toEqual([{ type: 'suite', tasks: [quick] }])
+  })
+
+  test('no test is skipped in a way that the reporter can’t explain', () => {
+    const unexplained = /\b(test|describe)(\.\w+)*\.(skip|skipIf|runIf|todo)\b/
+    expect(testFiles.filter((path) => unexplained.test(readFileSync(join(root, path), 'utf8')))).toEqual([])
   })
 
   test('the quick tier builds no bundle, so its nodes start from the sources as a user’s do', () => {

@@ -3,15 +3,18 @@
  * skipped, and the slowest files.
  */
 
+import type { RunnerTask, RunnerTestFile } from 'vitest'
 import {
   DefaultReporter,
   type SerializedError,
+  type TestCase,
   type TestModule,
   type TestRunEndReason,
   type TestSpecification,
 } from 'vitest/node'
+import { isTestInTier } from './projects.ts'
 import { formatMissing } from './requirements.ts'
-import { hasFullCases, seed, tier } from './settings.ts'
+import { hasFullCases, seed, tier, type Tier } from './settings.ts'
 
 const slowestFilesCount = 5
 const messageLengthMax = 500
@@ -20,7 +23,10 @@ const settings = `SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed}${hasFullCases ? 
 
 type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
 
-/** Vitest's default reporter, without its line for each file that passes. */
+/**
+ * Vitest's default reporter, without its line for each file that passes. It also leaves out the tests of
+ * other tiers, which `setup.ts` skips, so that "skipped" only counts tests that this run should have run.
+ */
 export class Reporter extends DefaultReporter {
   readonly #projects = new Map<string, ProjectProgress>()
 
@@ -35,6 +41,19 @@ export class Reporter extends DefaultReporter {
     super.onTestModuleQueued(module)
     const progress = this.#projects.get(module.project.name)
     if (progress !== undefined) progress.startMs ??= performance.now()
+  }
+
+  override onTestCaseReady(test: TestCase): void {
+    if (isInThisTier(test)) super.onTestCaseReady(test)
+  }
+
+  override onTestCaseResult(test: TestCase): void {
+    if (isInThisTier(test)) super.onTestCaseResult(test)
+  }
+
+  override reportTestSummary(files: RunnerTestFile[], errors: unknown[], leakCount: number): void {
+    const shown = files.map((file) => ({ ...file, tasks: selectTasks(file.tasks, tier) }))
+    super.reportTestSummary(shown, errors, leakCount)
   }
 
   override onTestModuleEnd(module: TestModule): void {
@@ -68,12 +87,25 @@ export class Reporter extends DefaultReporter {
     }
     const skipped = modules
       .flatMap(({ children }) => [...children.allTests()])
+      .filter(isInThisTier)
       .map((test) => test.meta().missing ?? [])
       .filter((missing) => missing.length > 0)
     if (skipped.length > 0)
       this.log(`Skipped all or part of ${count(skipped.length, 'test')}. ${formatMissing(skipped.flat())}`)
     if (modules.length > 1) this.log(formatSlowest(modules))
   }
+}
+
+function isInThisTier({ module, tags }: TestCase): boolean {
+  return isTestInTier(tier, module.relativeModuleId, tags)
+}
+
+/** Returns a copy of a tree of suites and tests that has only the tests of one tier. */
+export function selectTasks(tasks: readonly RunnerTask[], selected: Tier): RunnerTask[] {
+  return tasks.flatMap((task): RunnerTask[] => {
+    if (task.type === 'suite') return [{ ...task, tasks: selectTasks(task.tasks, selected) }]
+    return isTestInTier(selected, task.file.name, task.tags ?? []) ? [task] : []
+  })
 }
 
 /**

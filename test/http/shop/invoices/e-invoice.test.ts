@@ -11,6 +11,7 @@ import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { buyLamps, configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '../../../fixtures/shop.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
+import { needs } from '../../../harness/requirements.ts'
 import {
   company,
   issueInvoice,
@@ -149,6 +150,12 @@ test('an unpaid invoice is due at its order’s deadline, or else after the sell
 
 /** A checkout of github.com/fnfempe/France_RFE. See `node/shop/invoices/README.md`. */
 const rules = process.env['SOUK_E_INVOICE_RULES']
+/** The requirement has no remedy, so that CI skips the test too: no script installs the rules. */
+const rulesRequirement = {
+  name: 'SOUK_E_INVOICE_RULES (see node/shop/invoices/README.md)',
+  isMet: Boolean(rules),
+  remedy: null,
+}
 
 /** Applies a Schematron stylesheet to each file of a directory, and returns all errors and warnings. */
 function validate(directory: string, stylesheet: string): string[] {
@@ -165,9 +172,9 @@ function validate(directory: string, stylesheet: string): string[] {
   })
 }
 
-test.runIf(rules)(
+test(
   '100 random documents pass the rules of CEN, Factur-X and France',
-  { timeout: 600_000 },
+  { timeout: 600_000, ...needs(rulesRequirement) },
   async () => {
     const { app } = await startShop()
     const directory = process.env['SOUK_E_INVOICE_OUT'] ?? temporaryDirectory()

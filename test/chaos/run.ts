@@ -20,7 +20,7 @@ import {
 import { ChaosCluster } from './harness/cluster.ts'
 import { removeLeftovers, removeOnExit, runPrefix } from './harness/leftovers.ts'
 import type { History } from './history.ts'
-import { Nemesis, needsAbility, shortRunKinds } from './nemesis/nemesis.ts'
+import { faultKinds, Nemesis, needsAbility, shortRunKinds } from './nemesis/nemesis.ts'
 import { Scene } from './nemesis/scene.ts'
 import { restoreTwice } from './nemesis/second-restore.ts'
 import { observe, watchOwnStalls } from './observer.ts'
@@ -291,8 +291,10 @@ export async function runChaos(options: RunOptions): Promise<RunResult> {
   const cancelCleanup = removeOnExit()
   const { seed, nodes, minutes, command, patience, only } = options
   // The short run takes only the abilities that it uses, because an adjustable clock slows a node down.
+  // Tracking writes slows every node down, so a timed run also does without it unless it may cut the power.
+  const kinds = only ?? (minutes === null ? shortRunKinds : [...faultKinds])
   const isNeeded = (name: AbilityName): boolean =>
-    minutes !== null || name === 'priority' || needsAbility(only ?? shortRunKinds, name)
+    name === 'priority' || needsAbility(kinds, name) || (minutes !== null && name !== 'power cuts')
   const isWanted = (name: AbilityName): boolean => isNeeded(name) && options.abilities(name)
   const abilities: Abilities = await probeAbilities(isWanted)
   const missing = explainUnavailable(abilities, isWanted)

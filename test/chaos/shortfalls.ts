@@ -16,6 +16,8 @@ const operationsPerFullRunMin = 4_000
 /** The counts of `countShopFaults` that depend on an ability of the machine. */
 const neededAbilities: { readonly [what: string]: AbilityName } = {
   'failed fsyncs': 'failing fsync',
+  'power cuts': 'power cuts',
+  blackouts: 'power cuts',
   'restores with open orders': 'clock jumps',
   downtimes: 'clock jumps',
 }
@@ -59,6 +61,8 @@ export function countShopFaults(history: History): { readonly [what: string]: nu
     'deferred e-mails': history.final('mail')[0]?.record.deferrals ?? 0,
     'hung backup directories': countFaults('hung backup directory'),
     'failed fsyncs': countFaults('failing fsync'),
+    'power cuts': countFaults('power cut'),
+    blackouts: countFaults('blackout'),
     'restores with open orders': countScenarios('restore with open orders'),
     downtimes: countScenarios('downtime'),
   }

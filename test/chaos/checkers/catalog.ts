@@ -134,10 +134,14 @@ class CatalogCheck {
   }
 
   /**
-   * Checks that a node's version never decreases unless it is wiped, and that each version has one digest.
+   * Checks that each version has one digest, and that a node's version never decreases unless the node is
+   * wiped or loses power. A node does not sync its catalog, because the node can get the versions again.
    */
   #checkNodes(): void {
     const wiped = this.#history.nodes.filter(({ condition }) => condition === 'wiped')
+    const powerCuts = this.#history.faults.filter(
+      ({ kind, phase }) => phase === 'begin' && (kind === 'power cut' || kind === 'blackout'),
+    )
     const samples = [
       ...this.#history.attempts.map(({ node, calledMs, returnedMs, output }) => ({
         node,
@@ -154,9 +158,12 @@ class CatalogCheck {
     ].filter(({ version }) => version !== undefined)
     for (const [node, own] of Map.groupBy(samples, (sample) => sample.node)) {
       const losses = wiped.filter((line) => line.node === node).map(({ atMs }) => atMs)
+      const cuts = powerCuts.filter(({ nodes }) => nodes.includes(node)).map(({ atMs }) => atMs)
+      // Compare a power cut with the time of the call, because a response can arrive after its node has died.
       const incarnations = Map.groupBy(
         own,
-        ({ returnedMs }) => losses.filter((atMs) => atMs < returnedMs).length,
+        ({ calledMs, returnedMs }) =>
+          losses.filter((atMs) => atMs < returnedMs).length + cuts.filter((atMs) => atMs < calledMs).length,
       )
       for (const life of incarnations.values()) this.#checkNeverBack(node, life)
     }

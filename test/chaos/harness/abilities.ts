@@ -2,18 +2,26 @@
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { findMissing, linux, program, type Requirement } from '../../harness/requirements.ts'
 import { bridgeName, runPrefix } from './leftovers.ts'
+import { buildUndoLibrary, UnsyncedWrites } from './power.ts'
 
 const run = promisify(execFile)
 /** These commands take milliseconds, unless the machine is swapping. */
 const commandTimeoutMs = 20_000
 
-export const abilityNames = ['partitions', 'small disks', 'failing fsync', 'clock jumps', 'priority'] as const
+export const abilityNames = [
+  'partitions',
+  'small disks',
+  'failing fsync',
+  'clock jumps',
+  'power cuts',
+  'priority',
+] as const
 export type AbilityName = (typeof abilityNames)[number]
 type Ability = { readonly available: boolean; readonly why: string }
 export type Abilities = { readonly [Name in AbilityName]: Ability }
@@ -166,6 +174,22 @@ async function tryClock(): Promise<string> {
   return 'libfaketime'
 }
 
+/** Tests whether the library for power cuts compiles, and sees the writes of this Node.js. */
+async function tryPowerCut(): Promise<string> {
+  const directory = mkdtempSync(join(tmpdir(), 'souk-power-'))
+  try {
+    const data = join(directory, 'data')
+    mkdirSync(data)
+    const writes = new UnsyncedWrites(await buildUndoLibrary(directory), data)
+    const options = { cwd: data, env: writes.track(process.env), timeout: commandTimeoutMs }
+    await run(process.execPath, ['-e', "fs.writeFileSync('file', 'unsynced')"], options)
+    if (writes.lose() === 0) throw new Error('the preloaded library does not see the writes of this Node.js')
+  } finally {
+    rmSync(directory, { recursive: true, force: true })
+  }
+  return 'a preloaded library that undoes unsynced writes'
+}
+
 /**
  * The arguments of `chrt` for real-time priority. The threads and processes that a thread starts later don't
  * inherit it.
@@ -191,6 +215,7 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
     'small disks': trySmallDisk,
     'failing fsync': tryFsync,
     'clock jumps': tryClock,
+    'power cuts': tryPowerCut,
     priority: tryPriority,
   }
   const one = async (name: AbilityName): Promise<Ability> => {
@@ -203,6 +228,7 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
     'small disks': await one('small disks'),
     'failing fsync': await one('failing fsync'),
     'clock jumps': await one('clock jumps'),
+    'power cuts': await one('power cuts'),
     priority: await one('priority'),
   }
 }
@@ -213,6 +239,7 @@ const requirements: { readonly [Name in Exclude<AbilityName, 'priority'>]: reado
   'small disks': [linux, root],
   'failing fsync': [linux, program('strace')],
   'clock jumps': [linux, program('faketime')],
+  'power cuts': [linux, program('cc', 'gcc libc6-dev')],
 }
 
 /**
@@ -240,6 +267,7 @@ const consequences: { readonly [Name in AbilityName]: string } = {
   'small disks': "Can't fill disks: that needs root or user namespaces",
   'failing fsync': "Can't make fsync fail: that needs strace, and the right to trace processes",
   'clock jumps': "Can't change clocks: that needs faketime",
+  'power cuts': "Can't cut the power: that needs a C compiler",
   priority: "Can't give nodes real-time priority, so latency may be inconclusive: that needs root",
 }
 

@@ -11,6 +11,7 @@ import { sendRequest, type HttpResponse, type Request } from '../workload/http.t
 import type { Abilities } from './abilities.ts'
 import { Host, type HostOptions } from './host.ts'
 import { Namespaces, loopback, type CutMode, type Network, type Pair } from './network.ts'
+import { buildUndoLibrary } from './power.ts'
 import { TimeoutError } from './timeout.ts'
 
 /** Generous: these waits normally take seconds. */
@@ -64,6 +65,7 @@ export class ChaosCluster {
   /** Hosts that run other shops. */
   readonly outsiders: Host[] = []
   #environment: NodeJS.ProcessEnv = {}
+  #undoLibrary: string | null = null
   #nextIndex = 1
   #cuts: readonly Pair[] = []
 
@@ -79,7 +81,9 @@ export class ChaosCluster {
 
   static async prepare(directory: string, recorder: Recorder, abilities: Abilities): Promise<ChaosCluster> {
     const network = abilities.partitions.available ? await Namespaces.open() : await loopback()
-    return new ChaosCluster(directory, recorder, abilities, network)
+    const cluster = new ChaosCluster(directory, recorder, abilities, network)
+    if (abilities['power cuts'].available) cluster.#undoLibrary = await buildUndoLibrary(directory)
+    return cluster
   }
 
   get #secretFile(): string {
@@ -111,6 +115,8 @@ export class ChaosCluster {
       // Only some hosts get a small disk or an adjustable clock, so that the others run at full speed.
       hasSmallDisk: this.abilities['small disks'].available && index % 3 === 2,
       hasOwnClock: this.abilities['clock jumps'].available && index % 2 === 1,
+      // Outsiders run other shops, whose power is never cut.
+      undoLibrary: list === this.hosts ? this.#undoLibrary : null,
       hasPriority: this.abilities.priority.available,
     })
     await host.format()

@@ -32,6 +32,7 @@ import {
   resizeDisk,
 } from './abilities.ts'
 import type { NodeAddress } from './network.ts'
+import { UnsyncedWrites } from './power.ts'
 import { TimeoutError } from './timeout.ts'
 
 /** Generous for a busy machine. A node is usually ready within two seconds. */
@@ -68,6 +69,8 @@ export type HostOptions = {
   readonly clients: string
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
+  /** The path of the library that power cuts need, or null if the run has no power cuts. */
+  readonly undoLibrary: string | null
   /**
    * Whether the main thread gets real-time priority once clients can connect to the node. Until then it
    * takes two cores for seconds, at any pace of the clients. On hosts of their own, the others would not
@@ -80,6 +83,7 @@ export class Host {
   readonly name: string
   readonly url: string
   readonly #options: HostOptions
+  readonly #unsyncedWrites: UnsyncedWrites | null
   #child: ChildProcess | null = null
   #exited: Promise<unknown> = Promise.resolve()
   #isEnding = false
@@ -90,6 +94,8 @@ export class Host {
     this.#options = options
     this.name = options.name
     this.url = `http://${options.spot.host}:${options.spot.httpPort}`
+    const { undoLibrary } = options
+    this.#unsyncedWrites = undoLibrary === null ? null : new UnsyncedWrites(undoLibrary, this.dataDirectory)
   }
 
   get p2p(): string {
@@ -158,7 +164,8 @@ export class Host {
     const log = openSync(this.logFile, 'a', 0o600)
     if (hasOwnClock && !existsSync(this.#clockFile)) writeFileSync(this.#clockFile, '+0s\n')
     const clock = existsSync(this.#clockFile) ? clockEnvironment(this.#clockFile) : {}
-    const env = { ...process.env, ...environment, ...clock }
+    const variables = { ...process.env, ...environment, ...clock }
+    const env = this.#unsyncedWrites?.track(variables) ?? variables
     // Linux can share the cores fairly between sessions (sched(7), "autogroup"). With one for each node, a
     // starting node's threads don't starve the other nodes, even without real-time priority.
     const child = spawn(program, args, { stdio: ['ignore', log, log], env, detached: true })
@@ -208,6 +215,16 @@ export class Host {
     await this.#exited
   }
 
+  /**
+   * Kills the node, and undoes the writes that it has not synced. See {@link UnsyncedWrites.lose} for
+   * `countKept`.
+   */
+  async cutPower(countKept?: (count: number) => number): Promise<void> {
+    if (this.#unsyncedWrites === null) throw new Error(`the writes of ${this.name} are not tracked`)
+    await this.kill()
+    this.#unsyncedWrites.lose(countKept)
+  }
+
   /** Sends SIGTERM. Throws unless the node exits with 0 in time. */
   async stop(): Promise<void> {
     const child = this.#child
@@ -230,6 +247,7 @@ export class Host {
     this.set(condition)
     if (this.hasSmallDisk && existsSync(this.dataDirectory)) await command('umount', this.dataDirectory)
     rmSync(this.dataDirectory, { recursive: true, force: true })
+    this.#unsyncedWrites?.forget()
   }
 
   pause(): void {

@@ -9,6 +9,7 @@ import type { AbilityName } from '../harness/abilities.ts'
 import { until } from '../harness/cluster.ts'
 import { networkFaults } from './network-faults.ts'
 import { lightOperatorFaults, operatorFaults } from './operator-faults.ts'
+import { powerFaults } from './power-faults.ts'
 import { lightProcessFaults, processFaults } from './process-faults.ts'
 import type { Fault, Scene } from './scene.ts'
 import { slowFaults } from './slow-faults.ts'
@@ -23,7 +24,13 @@ const lightQuietMs = [[1_500, 5_000]] as const
 /** How many times each kind of fault is scheduled regardless of its weight. */
 const roundsOfAll = 1
 
-const heavyFaults = [...processFaults, ...networkFaults, ...operatorFaults, killBeforeReplication]
+const heavyFaults = [
+  ...processFaults,
+  ...powerFaults,
+  ...networkFaults,
+  ...operatorFaults,
+  killBeforeReplication,
+]
 const lightFaults = [...lightProcessFaults, ...lightOperatorFaults]
 const allFaults = [...heavyFaults, ...lightFaults, ...slowFaults]
 export const faultKinds = new Set(allFaults.map(({ kind }) => kind))

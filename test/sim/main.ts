@@ -110,10 +110,11 @@ async function main(): Promise<number> {
     if (values.seed !== undefined) console.log(`trace of seed ${seed}: ${result.trace.toString(16)}`)
   }
   // A timed run can't take further seeds to hit a missed mark. So it checks the marks only if it has run so
-  // many seeds that a miss is no longer a matter of chance.
-  const isTooShort = (): boolean => deadlineMs !== null && finished < coverageSeedsMax
+  // many seeds that a miss is no longer a matter of chance. The marks are chosen for clusters of all sizes.
+  const skipsMarks = (): boolean =>
+    deadlineMs !== null && (finished < coverageSeedsMax || process.env['SIM_NODES'] !== undefined)
   const findMissing = (): string[] =>
-    isTooShort()
+    skipsMarks()
       ? []
       : findMissedCoverage(
           { faults, tally, totals, seen },
@@ -146,7 +147,10 @@ async function main(): Promise<number> {
       `${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / finished).toFixed(2)} s each)`,
   )
   const missing = findMissing()
-  if (isTooShort()) console.log(`The coverage marks were not checked: that needs ${coverageSeedsMax} seeds.`)
+  if (skipsMarks())
+    console.log(
+      `The coverage marks were not checked: that needs ${coverageSeedsMax} seeds without SIM_NODES.`,
+    )
   if (missing.length > 0) {
     console.log(`FAILED: coverage marks missed in ${finished} runs: ${missing.join(', ')}`)
     console.log(`  replay: ${formatCommand(`--from ${from} --seeds ${finished}`)}`)

@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { Reporter, TestModule, TestSpecification, Vitest } from 'vitest/node'
 import { repositoryFiles } from '../repository/sources.ts'
 
-/** The content of the progress file. `key` identifies the tree and the settings that the files passed with. */
+/** The content of the progress file. `key` identifies the tree and the settings of the runs. */
 type Saved = { readonly key: string; readonly passed: readonly string[] }
 
 /** Returns a hash of the files' names, permissions and contents, the Node.js version, and the settings. */

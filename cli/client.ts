@@ -304,8 +304,8 @@ export class ClusterClient {
   }
 
   /**
-   * Throws an error with recovery advice if the cluster has lost its quorum or is on hold, in which case retries are
-   * useless.
+   * Throws an error with recovery advice if the cluster has lost its quorum or is on hold, in which case
+   * retries are useless.
    */
   async #checkQuorum(): Promise<void> {
     const view = await this.tryFetchStatus()

@@ -34,8 +34,8 @@ async function isListening(p2p: string): Promise<boolean> {
 }
 
 /**
- * Recovers a cluster that has lost its quorum, or is on hold, from a stopped node's data directory. Returns a report for the
- * operator.
+ * Recovers a cluster that has lost its quorum, or is on hold, from a stopped node's data directory. Returns a
+ * report for the operator.
  */
 export async function recoverNode(
   flags: RecoveryChoice & BackupSource & TakeoverFlags & { readonly data: string },

@@ -255,9 +255,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
       request: (from, kind, request) => this.#handleRequest(from, kind, request),
       gossip: (topic, message, from) => this.#validateGossip(topic, message, from),
       admit: (peer) => this.#admit(peer),
+      // If the refused peer is only a clone, the next heartbeat of the real member clears the record.
       refused: (peer, { data }) => {
-        const isAbsentMember = members.get(peer) !== null && !failureDetector.alive(peer)
-        if (data['staleMember'] === peer && isAbsentMember && !this.#clock.isStopped)
+        if (data['staleMember'] === peer && members.get(peer) !== null && !this.#clock.isStopped)
           hold.setStale(peer, true)
       },
       // A node that may be a clone tells no peer what it knows of that peer's runs. It may know runs of the

@@ -3,7 +3,15 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 
-const pages = ['install', 'settings', 'copy', 'restore', 'troubles/on-hold', 'troubles/quorum-lost', 'troubles/settings-differ']
+const pages = [
+  'install',
+  'settings',
+  'copy',
+  'restore',
+  'troubles/on-hold',
+  'troubles/quorum-lost',
+  'troubles/settings-differ',
+]
 const sections = pages.flatMap((page) =>
   readFileSync(new URL(`../../docs/operating/${page}.md`, import.meta.url), 'utf8').split(/^##? (?:\d\. )?/m),
 )

@@ -82,7 +82,10 @@ export class Host {
     await this.powerOn()
   }
 
-  /** Saves its disk for `bootSnapshot`. A running host is frozen only for the data, or the watchdog would fire. */
+  /**
+   * Saves its disk for `bootSnapshot`. A running host is frozen only for the data, or the watchdog would
+   * fire.
+   */
   async takeSnapshot(snapshot: string): Promise<void> {
     const freeze = (state: number): string =>
       existsSync(this.#cgroup)
@@ -101,10 +104,14 @@ export class Host {
   }
 
   /**
-   * Boots a wiped host from a snapshot, which may be another host's. With `isSameMachine`, the host has the UUID
-   * of the machine that the snapshot was taken of. `edit` is a script that changes the disk before the boot.
+   * Boots a wiped host from a snapshot, which may be another host's. With `isSameMachine`, the host has the
+   * UUID of the machine that the snapshot was taken of. `edit` is a script that changes the disk before the
+   * boot.
    */
-  async bootSnapshot(snapshot: string, { isSameMachine, edit = '' }: { isSameMachine: boolean; edit?: string }) {
+  async bootSnapshot(
+    snapshot: string,
+    { isSameMachine, edit = '' }: { isSameMachine: boolean; edit?: string },
+  ) {
     const { name } = this
     this.#machineId = isSameMachine ? await sh(`cat ${snapshot}.machine`) : crypto.randomUUID()
     await sh(`

@@ -159,7 +159,10 @@ export async function placeOrderAt(host: Host): Promise<{ status: string; number
     ) as { token: string; hash: string; status: string; number: string | null }
   const { token } = await post('guests', '', {})
   const { hash } = await post('cart/items', token, { sku: 'LMP-TBL-COP-S', quantity: 1 })
-  return await post('orders', token, { hash, contact: ada })
+  return await post('orders', token, {
+    hash,
+    contact: { ...ada, email: `${crypto.randomUUID()}@example.test` },
+  })
 }
 
 /** Gives a host an empty disk with the package. */

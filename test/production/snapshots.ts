@@ -203,7 +203,9 @@ export async function testOneHost(): Promise<void> {
     await a.bootSnapshot('clone', { isSameMachine: false })
     await expectHold(a)
     await orderAndBackUp(c)
-    const offer = await a.run('sudo systemctl stop souk; sudo -u souk souk recover --data /var/lib/souk --copy || true')
+    const offer = await a.run(
+      'sudo systemctl stop souk; sudo -u souk souk recover --data /var/lib/souk --copy || true',
+    )
     await follow(a, 'This host is a clone for tests', { CONFIRMATION: /--confirm (\w+)$/.exec(offer)![1] })
     await expectSale(a)
     await a.wipe()
@@ -213,20 +215,23 @@ export async function testOneHost(): Promise<void> {
     assert.match(await c.run('sudo souk backup verify'), new RegExp(`orders: ${orders},`))
   })
 
-  await step('A snapshot replaces a host without a network, and that host stops when it returns', async () => {
-    await c.takeSnapshot('unplugged')
-    await c.setPlugged(false)
-    await a.bootSnapshot('unplugged', { isSameMachine: false })
-    await expectHold(a)
-    await recover(a)
-    for (let count = 0; count < 3; count += 1) await orderAndBackUp(a)
-    await c.setPlugged(true)
-    await waitForStatus(c, /was replaced/)
-    await c.wipe()
-    await orderAndBackUp(a)
-    const orders = await a.run('sudo souk export orders --format jsonl | wc -l')
-    assert.match(await a.run('sudo souk backup verify'), new RegExp(`orders: ${orders},`))
-  })
+  await step(
+    'A snapshot replaces a host without a network, and that host stops when it returns',
+    async () => {
+      await c.takeSnapshot('unplugged')
+      await c.setPlugged(false)
+      await a.bootSnapshot('unplugged', { isSameMachine: false })
+      await expectHold(a)
+      await recover(a)
+      for (let count = 0; count < 3; count += 1) await orderAndBackUp(a)
+      await c.setPlugged(true)
+      await waitForStatus(c, /was replaced/)
+      await c.wipe()
+      await orderAndBackUp(a)
+      const orders = await a.run('sudo souk export orders --format jsonl | wc -l')
+      assert.match(await a.run('sudo souk backup verify'), new RegExp(`orders: ${orders},`))
+    },
+  )
 
   await step('A shop that has moved after a clean stop keeps its numbers', async () => {
     const readCount = async (host: Host) => Number((await placeOrderAt(host)).number!.slice('S-'.length))

@@ -80,7 +80,7 @@ test('each `souk` command on the pages exists, and takes the flags that it is gi
 })
 
 test('the production test follows every command of its pages, and finds those that it follows', () => {
-  const steps = read('test/production/main.ts') + read('test/production/scene.ts')
+  const steps = ['main', 'scene', 'snapshots'].map((name) => read(`test/production/${name}.ts`)).join('')
   for (const heading of findAll(steps, /\bfollow\(\w+, '([^']+)'/g))
     expect(readBlocks(heading, { VERSION: '1.0.0' })).toContain('souk')
   expect(listUnreadHeadings()).toEqual([])

@@ -105,6 +105,7 @@ test('the replicated modules use Unicode tables only where another version of th
     'the names of staff are compared before a change is proposed': ['node/shop/staff/people.ts'],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
+    'a UUID is ASCII': ['node/process/runtime/machine-id.ts'],
     'the names of nodes and flags are ASCII': [
       'node/util/format-list.ts',
       'node/ops/monitoring/stats-history.ts',

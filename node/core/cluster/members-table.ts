@@ -6,6 +6,7 @@ import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
 import { effectiveCapacity, type PlacementMember } from './capacity/overload.ts'
 import type { MemberRecord } from './member.ts'
+import type { HoldNote } from './timelines/hold-note.ts'
 import type { TimelineTable } from './timelines/timelines-table.ts'
 
 /** The part of `shop.db` that the cluster module uses. */
@@ -34,6 +35,8 @@ export type ClusterLocal = {
   setClusterId(clusterId: ClusterId): void
   writtenRows(): number
   reserve(sizeBytes: number): void
+  holdNote(): HoldNote
+  setHoldNote(note: HoldNote): void
 }
 
 /** The three databases as the cluster module sees them. */

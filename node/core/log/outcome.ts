@@ -91,6 +91,11 @@ export function formatInstant(atMs: number): string {
   return new Date(Math.floor(Math.min(atMs, instantMaxMs))).toISOString()
 }
 
+/** Formats a timestamp for a person, as in `2027-01-31 14:05 UTC`. */
+export function formatMinute(atMs: number): string {
+  return `${formatInstant(atMs).slice(0, 16).replace('T', ' ')} UTC`
+}
+
 /** Converts the result of `formatInstant` back to Unix time in milliseconds. */
 export function parseInstant(at: string): number {
   return Date.parse(at)

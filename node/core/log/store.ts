@@ -346,8 +346,8 @@ export class LogStore implements LogReader {
     if (incrementAge && durability?.isFlushed !== false) this.#incarnation = own
   }
 
-  /** Marks the data directory as stale, so that the node refuses to start from it. */
-  markStale(reason: string): void {
+  /** Marks the data directory as stale, so that the node refuses to start from it. Null removes the mark. */
+  markStale(reason: string | null): void {
     updateNode(this.#connection, { stale_reason: reason })
   }
 

@@ -1,10 +1,10 @@
 import type { ClusterId, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
+import { emptyHoldNote, type HoldNote } from '../cluster/timelines/hold-note.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
 import { rewriteFirstPage } from '../sqlite/write-ahead-log.ts'
-import { emptyHoldNote, type HoldNote } from './hold-note.ts'
 import { addRows } from './rows.ts'
 import { RunningNote } from './running-note.ts'
 

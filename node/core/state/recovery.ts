@@ -8,6 +8,7 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import { noteReleaseChange } from '../cluster/commands.ts'
 import type { MemberRecord } from '../cluster/member.ts'
+import { emptyHoldNote } from '../cluster/timelines/hold-note.ts'
 import { skipAhead } from '../cluster/timelines/timeline.ts'
 import { updateNode } from '../log/node-row.ts'
 import type { AppliedState } from '../log/rows.ts'
@@ -22,7 +23,6 @@ import {
   type Stores,
   type StoreHandles,
 } from './databases.ts'
-import { emptyHoldNote } from './hold-note.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
 /**

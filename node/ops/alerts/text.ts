@@ -1,6 +1,6 @@
 /** The e-mails about alerts. They are English, like the status that they quote. */
 
-import { formatInstant } from '../../core/log/outcome.ts'
+import { formatMinute } from '../../core/log/outcome.ts'
 import type { Mail } from '../../shop/mail/mail.ts'
 import { formatDuration } from '../../util/durations.ts'
 import type { Alert, Notice } from './messages.ts'
@@ -16,10 +16,6 @@ const subjectLengthMax = 150
 const partitionAdvice = (node: string): string =>
   `If ${node} is only cut off from the other hosts, they are still ` +
   'selling. Check them before you recover anything.'
-
-function formatTime(atMs: number): string {
-  return `${formatInstant(atMs).slice(0, 16).replace('T', ' ')} UTC`
-}
 
 function escapeHtml(text: string): string {
   return text.replaceAll(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
@@ -88,7 +84,7 @@ export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
       sentence,
       `What to do: ${remedy ?? `Read the log of ${seenBy}.`}`,
       ...(key === waitingKey ? [partitionAdvice(seenBy)] : []),
-      `Since ${formatTime(sinceMs)} (${formatDuration(notice.atMs - sinceMs)}), as ${seenBy} sees it.`,
+      `Since ${formatMinute(sinceMs)} (${formatDuration(notice.atMs - sinceMs)}), as ${seenBy} sees it.`,
     ]
   })
   const ended = groupBySentence(notice.ended).map((same): Paragraph => {
@@ -96,7 +92,8 @@ export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
     const duration = formatDuration(Math.max(0, untilMs - sinceMs))
     return [
       `Resolved: ${describeEnded(same, notice)}.`,
-      `It lasted from ${formatTime(sinceMs)} to ${formatTime(untilMs)} (${duration}), as ${seenBy} saw it.`,
+      `It lasted from ${formatMinute(sinceMs)} to ${formatMinute(untilMs)} (${duration}), ` +
+        `as ${seenBy} saw it.`,
     ]
   })
   const closing =

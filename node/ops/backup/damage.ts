@@ -9,12 +9,6 @@ import { damageHeartbeat, type Damage } from './messages.ts'
  * told.
  */
 const repairedShownMs = hourMs
-const checkIntervalMsMax = 10 * 60_000
-
-/** Returns how often a backup that is taken every `everyMs` is verified. */
-export function getCheckIntervalMs(everyMs: number): number {
-  return Math.min(everyMs, checkIntervalMsMax)
-}
 
 function isLater(one: Damage, other: Damage): boolean {
   if (one.foundAtMs !== other.foundAtMs) return one.foundAtMs > other.foundAtMs

@@ -188,15 +188,14 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
     return blockingIssue('not-a-member', [self], `${self} was removed from the cluster`, remedy)
   }
   if (!isMember) return blockingIssue('not-a-member', [self], `${self} is in no cluster`, null)
-  if (hold)
-    return blockingIssue('on-hold', [], `the shop is on hold, because ${describeHold(hold)}`, holdRemedy)
+  // Until the voters are known, assume that they are the eligible members.
+  const electorate = voters.length === 0 ? eligible : voters
+  const dead = electorate.flatMap(({ node, alive }) => (alive || node === null ? [] : [node]))
+  if (hold) return describeHold(hold, dead)
   // The other members are up but reject this node. Suggest no remedy, since nothing needs to be started or
   // recovered.
   if (refusal !== null) return blockingIssue('not-a-member', [self], refusal, null)
-  // Until the voters are known, assume that they are the eligible members.
-  const electorate = voters.length === 0 ? eligible : voters
   const aliveCount = electorate.filter(({ alive }) => alive).length
-  const dead = electorate.flatMap(({ node, alive }) => (alive || node === null ? [] : [node]))
   const missing = quorumSize(electorate.length) - aliveCount
   const count = `${aliveCount} of ${electorate.length} voters ${aliveCount === 1 ? 'is' : 'are'} alive`
   const start = dead.length === 0 ? '' : `. Start ${formatChoice(dead, missing)}`
@@ -209,12 +208,17 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
   return blockingIssue('electing', names, `${count} and elect a primary`, remedy)
 }
 
-function describeHold(cause: HoldCause): string {
-  if (typeof cause === 'string') return holdTexts[cause]
-  const names = formatList(cause.staleNodes, 'and')
-  return cause.staleNodes.length === 1
-    ? `${names} was started from an old copy of its disk`
-    : `${names} were started from old copies of their disks`
+function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
+  const stale = typeof cause === 'string' ? [] : cause.staleNodes
+  const copies =
+    stale.length === 1
+      ? 'was started from an old copy of its disk'
+      : 'were started from old copies of their disks'
+  const why = typeof cause === 'string' ? holdTexts[cause] : `${formatList(stale, 'and')} ${copies}`
+  // A voter that is only down may have the current data, and then ends the hold by returning.
+  const absent = dead.filter((node) => !stale.includes(node))
+  const first = absent.length === 0 ? '' : `First try to start ${formatList(absent, 'and')}. `
+  return blockingIssue('on-hold', [], `the shop is on hold, because ${why}`, first + holdRemedy)
 }
 
 function blockingIssue(
@@ -416,7 +420,9 @@ function findAbandonedBackup({ abandoned: clusters = [] }: HealthInput): HealthI
     kind: 'backup-abandoned',
     nodes: [],
     sentence: `The backups of ${formatList(names, 'and')} have changes that this shop lacks.`,
-    remedy: `They may be the only copy of some orders, so they are kept. ` + `To see them, run souk backup discard ${clusters[0]}.`,
+    remedy:
+      `They may be the only copy of some orders, so they are kept. ` +
+      `To see them, run souk backup discard ${clusters[0]}.`,
   }
 }
 

@@ -17,7 +17,10 @@ import { encryptBucket } from './encrypted-bucket.ts'
 
 type Findings = Pick<RestorePorts, 'erased' | 'listReplaced'> & { readonly notes: readonly string[] }
 
-/** Returns the ids that 1.0.0-rc.2 recorded as erased beside its backup files. Skips lines that a crash cut short. */
+/**
+ * Returns the ids that 1.0.0-rc.2 recorded as erased beside its backup files. Skips lines that a crash cut
+ * short.
+ */
 function readErasedIds(directory: string): (UserId | OrderId)[] {
   const files = readdirSync(directory).filter((name) => /^erased-accounts-.+\.txt$/.test(name))
   const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))

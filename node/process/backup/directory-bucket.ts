@@ -4,12 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { ownerOnly } from '../../core/sqlite/open.ts'
 import { ownerOnlyDirectory } from '../../core/state/storage.ts'
-import type {
-  BackupDirectory,
-  Bucket,
-  ListedObject,
-  ListOptions,
-} from '../../ops/backup/bucket/port.ts'
+import type { BackupDirectory, Bucket, ListedObject, ListOptions } from '../../ops/backup/bucket/port.ts'
 import { batches } from '../../util/batches.ts'
 import { hourMs } from '../../util/durations.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -96,7 +91,8 @@ export class DirectoryBucket implements Bucket, BackupDirectory {
     if (this.#stateFile !== undefined && !(await this.#hasHadMarker()))
       // A full data disk must not stop the backup. The next call tries again.
       await writeFile(this.#stateFile, this.url, { mode: ownerOnly, flush: true }).catch(() => undefined)
-    // Delete the files of writes that a crash has interrupted, because they may hold data that is erased later.
+    // Delete the files of writes that a crash has interrupted, because they may hold data that is erased
+    // later.
     const names = [...(await this.#listNames(this.#marker))].filter((name) => name.endsWith('.part'))
     for (const { name, modifiedAtMs } of await this.#files.run('statAll', this.#marker, names))
       if (Math.abs(Date.now() - modifiedAtMs) > hourMs) await this.delete(join(markerName, name))

@@ -1,6 +1,6 @@
 /**
- * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has lost a majority
- * of its voters for good, or that is on hold after a snapshot, a clone or a move.
+ * `souk recover`: turns one node, the survivor, into a new cluster. It reopens a shop that has lost a
+ * majority of its voters for good, or that is on hold after a snapshot, a clone or a move.
  */
 
 import type { MemberRecord } from '../../core/cluster/member.ts'
@@ -222,14 +222,10 @@ async function compare(
     }
   try {
     const comparison = await ports.compare({
-      origin: shop.timelines.origin()!,
+      shop,
       cluster,
-      appliedIndex: shop.applied().index,
-      changedIndex: shop.lastChange().index,
-      generations: shop.generations(),
       signer: ports.takeover?.signer ?? null,
       committedIndex: hasOrders ? committedIndex : null,
-      replaces: shop.timelines.current()?.replaces,
     })
     const facts = comparison.lacks.map((history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`)
     if (facts.length > 0)
@@ -373,7 +369,8 @@ function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): st
 
 /**
  * Returns the confirmation with which the operator says that the shop was only moved, or null if the data may
- * lack something. The node must have stopped cleanly on its old machine, and the backup must have nothing more.
+ * lack something. The node must have stopped cleanly on its old machine, and the backup must have nothing
+ * more.
  */
 function findMoveConfirmation(
   { local }: RecoveryStores,
@@ -406,7 +403,7 @@ export async function runRecovery(
 ): Promise<string> {
   const survivor = inspectSurvivor(stores)
   const unfinished = readMarker(stores)
-  const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.current()?.isCopy === true)
+  const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.isCopy())
   const to = ports.random.bytes(16).toHex() as ClusterId
   // A copy shows what is on this disk, and an unfinished recovery has made its choice.
   const backup =
@@ -433,14 +430,22 @@ export async function runRecovery(
             `them, then repeat with --confirm ${expected}`),
     )
   try {
+    // Keep the node from starting if this command is interrupted. The added entries could end a hold, and the
+    // node would then sell without having skipped any numbers.
+    if (backup !== null)
+      stores.log.markStale('a recovery of this directory is unfinished; repeat `souk recover`')
     const damage = (await backup?.catchUp?.(stores, ports)) ?? null
     const shortfall =
       damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
-    if (shortfall !== null && !isWithoutBackup)
+    if (shortfall !== null && !isWithoutBackup) {
+      // The operator may still decide against the recovery. The node then finds again that the bucket has
+      // more.
+      stores.log.markStale(survivor.staleReason)
       throw new SoukError(
         'needs-confirmation',
-        `${shortfall}. Put that object back, or repeat with --confirm ${confirmationFor(survivor, true)}`,
+        `${shortfall}. Repair the bucket, or repeat with --confirm ${confirmationFor(survivor, true)}`,
       )
+    }
     const marker =
       unfinished ?? createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, to)
     recover(stores, marker, ports)

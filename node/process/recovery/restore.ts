@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../../core/log/calendar.ts'
+import { formatMinute } from '../../core/log/outcome.ts'
 import type { Listing } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
 import type { Bucket } from '../../ops/backup/bucket/port.ts'
@@ -38,18 +39,11 @@ type Report = { readonly facts: string[]; readonly atMs: number }
 /** The time of the newest state in a backup. A bucket has the `location` that its shop's status shows. */
 export type BackupDate = { readonly atMs: number; readonly location: string | null }
 
-function formatTime(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
-}
-
 function formatAge(ms: number): string {
   const minutes = Math.max(0, Math.round(ms / minuteMs))
-  const units = [
-    [1_440, 'day'],
-    [60, 'hour'],
-  ] as const
-  const [size, unit] = units.find(([length]) => minutes >= 2 * length) ?? [1, 'minute']
-  return formatCount(Math.floor(minutes / size), unit)
+  const hours = Math.floor(minutes / 60)
+  if (hours < 2) return formatCount(minutes, 'minute')
+  return hours < 48 ? formatCount(hours, 'hour') : formatCount(Math.floor(hours / 24), 'day')
 }
 
 /** Describes what a backup contains and lacks, one statement per line. */
@@ -61,7 +55,7 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
       ? 'which is in the future by this clock'
       : `${formatAge(nowMs - atMs)} old`
   const lines = [
-    `a backup of ${formatTime(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
+    `a backup of ${formatMinute(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, ` +
       `catalog version: ${catalogVersion}, images: ${images}`,
     newestOrder === null

@@ -39,7 +39,9 @@ export type Mail = {
   readonly html: string
   readonly attachments: readonly Attachment[]
   readonly documents?: readonly MailDocument[]
-  /** Set on the alert that tells the owners that the shop was replaced or is on hold, and sends nothing else. */
+  /**
+   * Set on the alert that tells the owners that the shop was replaced or is on hold, and sends nothing else.
+   */
   readonly isSentDespite?: 'replaced' | 'on-hold'
 }
 

@@ -165,7 +165,8 @@ export class GatewayClient {
    * shopper's has failed. Each check is repeated until it passes.
    */
   async checkIfDue(): Promise<void> {
-    if (this.#context.fence.isCopy() || this.#isBackingOff()) return
+    const { fence, hold } = this.#context
+    if (fence.isCopy() || !hold.mayLead() || this.#isBackingOff()) return
     const instance = this.#current
     this.#followOthers(instance)
     await this.#verifyIfDue(instance)
@@ -257,7 +258,7 @@ export class GatewayClient {
     metrics.add('payment_requests_total')
     try {
       if (changesOldPayments.has(operation) && (await fence.permit()) !== null)
-        throw overloaded('another cluster has replaced this one')
+        throw overloaded('this cluster is on hold, or another cluster has replaced it')
       const result = await send(instance.gateway)
       this.#recordSuccess(instance, operation)
       return result

@@ -17,7 +17,10 @@ async function sell(api: ApiClient): Promise<string> {
 }
 
 async function waitForCopy(cluster: TestCluster): Promise<void> {
-  await until('the backup has all changes', async () => (await fetchStatus(cluster, 'n1')).backup?.lagMs === 0)
+  await until(
+    'the backup has all changes',
+    async () => (await fetchStatus(cluster, 'n1')).backup?.lagMs === 0,
+  )
 }
 
 async function waitForHold(cluster: TestCluster): Promise<void> {
@@ -25,7 +28,7 @@ async function waitForHold(cluster: TestCluster): Promise<void> {
   await until('the shop is on hold', isOnHold)
 }
 
-test('a snapshot that is older than the kept log is on hold, and a recovery brings the later orders back', async () => {
+test('a snapshot that is older than the kept log is on hold until a recovery adds the orders', async () => {
   const backups = temporaryDirectory()
   const env = { SOUK_BACKUP_TO: backups, SOUK_BACKUP_EVERY: '1s', SOUK_BACKUP_KEEP: '1' }
   await withCluster({ nodes: 1, env }, async (cluster) => {
@@ -38,7 +41,10 @@ test('a snapshot that is older than the kept log is on hold, and a recovery brin
     await cluster.restart('n1')
     const numbers = [await sell(api), await sell(api)]
     await waitForCopy(cluster)
-    await until('retention has deleted the log', () => globSync('shops/*/*/log/*', { cwd: backups }).length === 0)
+    await until(
+      'retention has deleted the log',
+      () => globSync('shops/*/*/log/*', { cwd: backups }).length === 0,
+    )
     await cluster.crash('n1')
     rmSync(data, { recursive: true })
     cpSync(snapshot, data, { recursive: true })
@@ -58,7 +64,7 @@ test('a snapshot that is older than the kept log is on hold, and a recovery brin
   })
 })
 
-test('a shop without a backup is on hold on another machine, and keeps its numbers once the move is confirmed', async () => {
+test('a shop that has moved is on hold, and keeps its numbers once the move is confirmed', async () => {
   await withCluster({ nodes: 1, env: { SOUK_MACHINE_ID: 'old' } }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1'])
     await api.putProduct('n1', 'lamp', 1_000)

@@ -103,7 +103,7 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
     await addDeletedSegments(bucket, id, (count) => count + 1)
     const key = await putSegment(bucket, id, deletedCount + 1)
     const findLater = async (index: number) =>
-      (await listChangesAfter(bucket, id, index)).log.filter(({ through }) => through > index)
+      (await listChangesAfter(bucket, id, index, () => true)).log.filter(({ through }) => through > index)
     expect(await findLater(deletedCount)).toMatchObject([{ key }])
     expect(await findLater(deletedCount + 1)).toEqual([])
     expect((await findLater(5))[0]).toMatchObject({ from: 6, isDeleted: true })
@@ -127,9 +127,9 @@ describe('SeaweedFS with versioning', needs(s3Program('seaweedfs')), () => {
       await sell(cluster)
       expect(cluster.log('n1')).not.toContain('objects are missing')
       expect((await listBucket(bucket)).timelines[0]!.full).toEqual(timeline!.full)
-      expect((await listChangesAfter(bucket, timeline!, through)).log.at(-1)!.through).toBeGreaterThan(
-        through,
-      )
+      expect(
+        (await listChangesAfter(bucket, timeline!, through, () => true)).log.at(-1)!.through,
+      ).toBeGreaterThan(through)
     })
     await expectRestorable(url, /orders: 2,/)
   })

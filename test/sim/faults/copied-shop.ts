@@ -133,7 +133,9 @@ export class CopiedShop {
     }
   }
 
-  /** Fills a cart at a host and checks out. Returns the order, which may be pending, or null after an error. */
+  /**
+   * Fills a cart at a host and checks out. Returns the order, which may be pending, or null after an error.
+   */
   async checkOut(cluster: SimulatedCluster, { api }: Host) {
     const user = cluster.guest()
     const place = async () => {
@@ -212,9 +214,10 @@ export class CopiedShop {
   }
 
   /**
-   * Waits until a cluster is on hold, and watches it for as long as its operator takes to react. Call it before
-   * the cluster can have sent anything. Returns the order that a shopper has left pending.
-   * @throws If the cluster does not go on hold, leaves the hold, closes its carts, or sends more than one alert.
+   * Waits until a cluster is on hold, and watches it for as long as its operator takes to react. Call it
+   * before the cluster can have sent anything. Returns the order that a shopper has left pending.
+   * @throws If the cluster does not go on hold, leaves the hold, closes its carts, or sends more than one
+   * alert.
    */
   async expectHold(cluster: SimulatedCluster): Promise<OrderId> {
     const { mails } = cluster.network.mailServer
@@ -317,7 +320,9 @@ export class CopiedShop {
     return await listHistories(this.bucket, (await listBucket(this.bucket)).timelines)
   }
 
-  /** Returns the `--cluster` that restores the live shop. It is null unless the bucket has a second history. */
+  /**
+   * Returns the `--cluster` that restores the live shop. It is null unless the bucket has a second history.
+   */
   async findRestoreChoice(): Promise<string | null> {
     if (this.keptOrders.length === 0) return null
     const { shop } = this.live.primary!.stores

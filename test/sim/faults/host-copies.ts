@@ -1,7 +1,8 @@
 /**
  * Restarts, moves, snapshots, clones and takeovers, in any order: the rows of the table in
  * docs/operating/snapshots.md. After each story, the shop and its backup must have every confirmed order, and
- * no number may be given twice (P28, P29). The stories need several clusters, so they have a run of their own.
+ * no number may be given twice (P28, P29). The stories need several clusters, so they have a run of their
+ * own.
  */
 
 import { fenceShop } from '../../../node/ops/backup/history/takeover.ts'
@@ -49,7 +50,9 @@ async function plantChange(shop: CopiedShop): Promise<void> {
   shop.crashAndStart(live.hosts)
 }
 
-/** One disk of three moves to another machine, perhaps while a second host is down. That must cause no hold. */
+/**
+ * One disk of three moves to another machine, perhaps while a second host is down. That must cause no hold.
+ */
 async function moveOneHost(shop: CopiedShop): Promise<void> {
   const { live, random } = shop
   const moved = random.pick(live.hosts)
@@ -120,7 +123,9 @@ async function bootSnapshotsOfDifferentMoments(shop: CopiedShop): Promise<void> 
   await shop.recover(pending)
 }
 
-/** A snapshot opens without its bucket. The bucket responds before the first order, so the shop goes on hold. */
+/**
+ * A snapshot opens without its bucket. The bucket responds before the first order, so the shop goes on hold.
+ */
 async function bootSnapshotBeforeBucket(shop: CopiedShop): Promise<void> {
   const { live } = shop
   shop.offline.add(live)
@@ -132,7 +137,9 @@ async function bootSnapshotBeforeBucket(shop: CopiedShop): Promise<void> {
   await shop.recover(await shop.expectHold(live))
 }
 
-/** A snapshot sells while its bucket is down. It is then a running shop, which not even a restart may hold. */
+/**
+ * A snapshot sells while its bucket is down. It is then a running shop, which not even a restart may hold.
+ */
 async function sellFromSnapshot(shop: CopiedShop): Promise<void> {
   const { live, random } = shop
   const snapshot = random.pick(shop.snapshots)
@@ -149,7 +156,10 @@ async function sellFromSnapshot(shop: CopiedShop): Promise<void> {
   shop.crashAndStart(live.hosts)
 }
 
-/** The hosts reboot and sell after a snapshot with memory, which has an e-mail waiting, and then go back to it. */
+/**
+ * The hosts reboot and sell after a snapshot with memory, which has an e-mail waiting, and then go back to
+ * it.
+ */
 async function resumeFromMemory(shop: CopiedShop): Promise<void> {
   const frozen = shop.live
   frozen.network.mailServer.isDown = true
@@ -233,7 +243,9 @@ async function bootUnknownClones(shop: CopiedShop): Promise<void> {
   shop.crashAndStart(live.hosts)
 }
 
-/** The hosts lose their network. The operator sells from their snapshots elsewhere, and the old hosts return. */
+/**
+ * The hosts lose their network. The operator sells from their snapshots elsewhere, and the old hosts return.
+ */
 async function replaceUnreachable(shop: CopiedShop): Promise<void> {
   const old = shop.live
   const { disks } = shop.random.pick([shop.takeSnapshot(), ...shop.snapshots])

@@ -1,4 +1,6 @@
-/** Mutants in which a snapshot, a clone or a takeover loses an order, repeats a number, or closes the shop. */
+/**
+ * Mutants in which a snapshot, a clone or a takeover loses an order, repeats a number, or closes the shop.
+ */
 
 import { HoldMonitor } from '../../../node/core/cluster/timelines/hold-monitor.ts'
 import { Hold } from '../../../node/core/cluster/timelines/hold.ts'

@@ -13,8 +13,8 @@ import type { heartbeatTopic } from '../messages.ts'
 import { isRolledBack } from './rollback-detection.ts'
 
 const remedy =
-  'if the other hosts are selling, empty it and let it join the cluster again as a new member. If all hosts ' +
-  `were booted from snapshots, run souk recover on one that still runs. ${seePage('troubles/lost-disk')}`
+  'if the other hosts are selling, empty it and let it join the cluster again as a new member. If all ' +
+  `hosts were booted from snapshots, run souk recover on one that runs. ${seePage('troubles/lost-disk')}`
 
 const diskFullRetryDelayMs = 10_000
 /** A peer that has missed more elections than this is judged by the other side alone. */

@@ -86,7 +86,7 @@ export class TimelineFence {
 
   /** Returns whether this cluster was restored or recovered as a copy. */
   isCopy(): boolean {
-    return this.#options.stores.shop.timelines.current()?.isCopy === true
+    return this.#options.stores.shop.timelines.isCopy()
   }
 
   /** Returns the record that stops the clusters which this one has replaced, or null if there are none. */

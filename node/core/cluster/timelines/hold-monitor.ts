@@ -1,4 +1,4 @@
-import type { LogIndex } from '../../../util/ids.ts'
+import type { LogIndex, MemberId } from '../../../util/ids.ts'
 import { quorumSize } from '../../raft/quorum.ts'
 import type { Dependencies } from '../dependencies.ts'
 
@@ -36,13 +36,13 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns why only `souk recover` can give this shop a primary, or null. It is null while too few voters are
-   * alive to tell, because a voter that is down may have the current data.
+   * Returns why only `souk recover` can give this shop a primary, or null. It is null while too few voters
+   * are alive to tell, because a voter that is down may have the current data.
    */
   findCause(): HoldCause | null {
     const { failureDetector, hold, members, primaryTracker } = this.#options
-    const voters = primaryTracker.voters()
-    if (primaryTracker.primaryForClients() !== null || voters.length === 0) return null
+    if (primaryTracker.primaryForClients() !== null) return null
+    const voters = this.#listVoters()
     const live = voters.filter((id) => failureDetector.alive(id))
     if (live.length >= quorumSize(voters.length)) {
       const reports = live.map((id) => failureDetector.lastHeartbeat(id))
@@ -53,13 +53,20 @@ export class HoldMonitor {
     return stale.length === 0 ? null : { staleNodes: stale.flatMap((id) => members.get(id)?.node ?? []) }
   }
 
+  /** A non-voter learns the voters from a primary. Until then, it takes all members for voters. */
+  #listVoters(): readonly MemberId[] {
+    const { members, primaryTracker } = this.#options
+    const voters = primaryTracker.voters()
+    return voters.length > 0 ? voters : members.list().map(({ id }) => id)
+  }
+
   /**
-   * Returns the index of a change that this node lacks, or 0. Without a primary, it also counts what the other
-   * voters have found. This node may not reach the backup, or may not have restarted when they did.
+   * Returns the index of a change that this node lacks, or 0. Without a primary, it also counts what the
+   * other voters have found. This node may not reach the backup, or may not have restarted when they did.
    */
   #findMissingIndex(): LogIndex {
     const { failureDetector, hold, primaryTracker, stores } = this.#options
-    const voters = primaryTracker.primary() === null ? primaryTracker.voters() : []
+    const voters = primaryTracker.primary() === null ? this.#listVoters() : []
     const reported = voters.map((id) => failureDetector.lastHeartbeat(id)?.missingIndex ?? 0)
     return hold.missingIndex() || (reported.find((index) => index > stores.log.lastIndex()) ?? 0)
   }

@@ -1,25 +1,25 @@
-/** Keeps a node from becoming the primary while its data may be old or a copy. See "The hold" in README.md. */
+/**
+ * Keeps a node from becoming the primary while its data may be old or a copy. See "The hold" in README.md.
+ */
 
 import { Emitter } from '../../../util/emitter.ts'
-import type { Environment } from '../../../util/environment.ts'
 import { extendGenerations, findForkIndex } from '../../../util/generations.ts'
 import type { LogIndex, MemberId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import type { LogEntry } from '../../raft/types.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import type { Stores } from '../../state/databases.ts'
-import type { EntryData } from '../../state/entry.ts'
-import type { HoldNote, StoredHistory } from '../../state/hold-note.ts'
+import type { Dependencies } from '../dependencies.ts'
 import { checkTimeoutMs } from './fencing.ts'
+import type { HoldNote, StoredHistory } from './hold-note.ts'
 
 /** A larger step of the wall clock means that this process may have resumed from a snapshot with memory. */
-const clockStepMsMax = 30_000
+export const clockStepMsMax = 30_000
 const readSizeBytes = 1024 * 1024
 
-type HoldOptions = Environment & { readonly stores: Stores; readonly machineId: string | null }
+type HoldOptions = Dependencies<'stores'> & { readonly machineId: string | null }
 
 function isChange({ kind, data }: LogEntry): boolean {
-  return kind === 'command' && (tryParseJson(data) as EntryData | undefined)?.isHousekeeping !== true
+  return kind === 'command' && !(tryParseJson(data) as { isHousekeeping?: true } | undefined)?.isHousekeeping
 }
 
 /**
@@ -41,10 +41,12 @@ export class Hold {
     this.#options = options
     this.#note = options.stores.local.holdNote()
     this.#lastWallMs = options.clock.wallMs()
-    const { machineId } = options
-    const isSame = machineId === null || (this.#note.machineId ?? machineId) === machineId
-    if (isSame || this.#isCopy()) this.acceptMachine()
-    else this.#save({ movedTo: machineId })
+    const { machineId, stores } = options
+    // A copy that an operator has made on purpose sends nothing, so it needs no hold.
+    if ((this.#note.machineId ?? machineId) === machineId || stores.shop.timelines.isCopy())
+      this.acceptMachine()
+    // A start without an id is no evidence either way, so it neither begins a hold nor ends one.
+    else if (machineId !== null) this.#save({ movedTo: machineId })
   }
 
   /** Makes this node compare its log with the backup now, and again after each jump of its clock. */
@@ -148,8 +150,9 @@ export class Hold {
   }
 
   /**
-   * Returns whether a history has all of this node's changes, and one beyond the entries through `endIndex`. If
-   * each side has changes of its own, neither is ahead: the shop has two histories, which the writer reports.
+   * Returns whether a history has all of this node's changes, and one beyond the entries through `endIndex`.
+   * If each side has changes of its own, neither is ahead: the shop has two histories, which the writer
+   * reports.
    */
   #isAhead({ generations, changedIndex }: StoredHistory, endIndex?: LogIndex): boolean {
     const { shop } = this.#options.stores
@@ -168,7 +171,7 @@ export class Hold {
   #hasUnappliedFork(history: StoredHistory): boolean {
     const { log, shop } = this.#options.stores
     let generations = shop.generations()
-    for (let index = Math.max(shop.applied().index, log.snapshotIndex()); index < log.lastIndex(); ) {
+    for (let index = Math.max(shop.applied().index, log.snapshotIndex()); index < log.lastIndex();) {
       const entries = log.entries(index + 1, log.lastIndex(), readSizeBytes)
       generations = extendGenerations(generations, entries)
       const forkIndex = findForkIndex(generations, history.generations)
@@ -180,14 +183,9 @@ export class Hold {
 
   #scheduleCheck(): void {
     const { clock, stores } = this.#options
-    if (stores.shop.clusterId() === null || this.#isCopy()) return
+    if (stores.shop.clusterId() === null || stores.shop.timelines.isCopy()) return
     this.#check = { sinceMs: clock.monotonicMs(), hasSeenPrimary: false }
     this.changed.emit()
-  }
-
-  /** A copy that an operator has made on purpose sends nothing, so it needs no hold. */
-  #isCopy(): boolean {
-    return this.#options.stores.shop.timelines.current()?.isCopy === true
   }
 
   #save(changes: Partial<HoldNote>): void {

@@ -12,7 +12,7 @@ export type Timeline = {
   /** The cluster that the restore or recovery created. */
   readonly id: ClusterId
   readonly parent: ClusterId
-  /** Set if `parent` itself runs on, after finding that it has forked. `id` is then no cluster's. */
+  /** 1.0.0-rc.3 set this if `parent` itself ran on after it had found a fork. `id` is then no cluster's. */
   readonly isInPlace?: boolean
   /** A copy replaces no cluster, and has no effect on the outside world. */
   readonly isCopy?: boolean

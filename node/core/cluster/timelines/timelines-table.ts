@@ -33,6 +33,11 @@ export class TimelineTable {
     return this.all<Stored>().at(-1) ?? null
   }
 
+  /** Returns whether this cluster was restored or recovered as a copy. */
+  isCopy(): boolean {
+    return this.current()?.isCopy === true
+  }
+
   /** Returns the timeline with which this cluster began, or null. Non-voters may not know of later ones. */
   ofCluster<Stored extends Timeline = Timeline>(): Stored | null {
     return this.all<Stored>().findLast(({ isInPlace }) => isInPlace !== true) ?? null

@@ -41,7 +41,7 @@ const fieldNames = {
    * differential backup.
    */
   carts: ['index', 'atMs', 'upload', 'number', 'changedIndex'],
-  /** A history record as of `index`, by a cluster that has been running since `startedAtMs`. */
+  /** A history record as of `index`. `startedAtMs` is the time of its upload. */
   history: ['index', 'startedAtMs'],
 } as const
 

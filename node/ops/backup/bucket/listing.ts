@@ -92,9 +92,9 @@ export async function parseListing(
 async function parseTimeline(
   bucket: Bucket,
   id: TimelineId,
-  lists: ListedObject[][],
+  objects: ListedObject[],
 ): Promise<StoredTimeline> {
-  return (await parseListing(bucket, lists.flat())).timelines[0] ?? createEmptyTimeline(id)
+  return (await parseListing(bucket, objects)).timelines[0] ?? createEmptyTimeline(id)
 }
 
 /** A part of a timeline's log: the segments that begin at an index from `from` through `through`. */
@@ -177,16 +177,18 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
   const isWanted = ({ isDeleted }: StoredObject): boolean => scope.withDeleted || !isDeleted
   // A writer uploads a manifest or a segment after the objects that it needs. Listing in the opposite order
   // finds those objects too, even while the shop runs.
-  const { full } = await parseTimeline(bucket, id, [await list('full')])
+  const { full } = await parseTimeline(bucket, id, await list('full'))
   const listedAfter = full.at(-1)?.index ?? 0
   const log = await listLog(bucket, id, { from: listedAfter + 1 })
   const others = await Promise.all((['part', 'carts', 'erased', 'history'] as const).map(list))
   const timeline = filterObjects(
-    { ...(await parseTimeline(bucket, id, others)), full, log, listedAfter },
+    { ...(await parseTimeline(bucket, id, others.flat())), full, log, listedAfter },
     isWanted,
   )
-  // A second history can only branch off where a generation begins, and its segments there may be the only
-  // sign of it. Branches before the oldest backup don't count, because retention keeps a branch's backup.
+  // The log was listed only from the newest backup on, but a second history may have ended before that
+  // backup. Two histories always part where a generation begins, so list the segments at each of those
+  // indexes too. Skip the indexes before the oldest backup: if a history had parted there, retention would
+  // have kept an older backup for that history.
   const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
   const starts = (await splitHistories(bucket, timeline))
     .flatMap(({ generations }) => generations.map(({ index }) => index))
@@ -238,6 +240,7 @@ export async function listChangesAfter(
   bucket: Bucket,
   id: TimelineId,
   index: LogIndex,
+  isWanted: (object: ListedObject) => boolean,
 ): Promise<StoredTimeline> {
   const [full, log] = [formatFolder(id, 'full'), formatFolder(id, 'log')]
   const next = log + formatIndex(index + 1)
@@ -246,10 +249,10 @@ export async function listChangesAfter(
   const after = log + formatIndex(Math.max(1, index - 999))
   const blocks = new Set([after.slice(0, -3), next.slice(0, -3)])
   const lists = await Promise.all([
-    Array.fromAsync(bucket.list(full, { after: full + formatIndex(index) })),
+    take(bucket.list(full, { after: full + formatIndex(index) }), 20_000),
     // This finds the segments that follow a gap, or a segment that is longer than a block.
     take(bucket.list(log, { after: next }), 100),
     ...blocks.values().map((block) => take(bucket.list(block, { after }), 2_000)),
   ])
-  return await parseTimeline(bucket, id, lists)
+  return await parseTimeline(bucket, id, lists.flat().filter(isWanted))
 }

@@ -59,8 +59,8 @@ export type BucketSettings = {
 /** What a directory needs besides the methods of a bucket. Calls end and fail as those do. */
 export interface BackupDirectory {
   /**
-   * Returns an id that is the same on all hosts that share the directory. Prepares a new directory, and deletes
-   * what interrupted writes have left.
+   * Returns an id that is the same on all hosts that share the directory. Prepares a new directory, and
+   * deletes what interrupted writes have left.
    */
   identify(): Promise<string>
 }

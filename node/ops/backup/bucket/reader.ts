@@ -134,7 +134,7 @@ export function listClusters(
 }
 
 /** Returns the histories whose name or cluster id begins with `start`, which is the value of `--cluster`. */
-export function selectNamed<One extends History>(histories: readonly One[], start: string | null): One[] {
+function selectNamed<One extends History>(histories: readonly One[], start: string | null): One[] {
   return histories.filter(({ cluster, name }) => [cluster, name].some((id) => id.startsWith(start ?? '')))
 }
 

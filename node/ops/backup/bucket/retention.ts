@@ -4,7 +4,6 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { dayMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
-import { selectDaily } from '../daily.ts'
 import { findCartList } from './backup-plan.ts'
 import {
   createEmptyTimeline,
@@ -143,7 +142,14 @@ export function findExpired({
   const recent = listBackups(own, complete).slice(-keep)
   const recentUploads = new Set(recent.map(({ upload }) => upload))
   const kept = complete.filter(({ index, upload }) => index >= erasedIndex && recentUploads.has(upload))
-  const daily = selectDaily(complete, keepDays, nowMs)
+  // Also keep the first backup of each UTC day, as far back as needed to restore the state of `keepDays` days
+  // ago. Leave out a backup that a wrong clock dated in the future, which would keep erased data until then.
+  const dated = complete.filter(
+    ({ atMs }) => keepDays > 0 && atMs <= nowMs && nowMs - atMs < (keepDays + 1) * dayMs,
+  )
+  const daily = [...Map.groupBy(dated, ({ atMs }) => Math.floor(atMs / dayMs)).values()].map(
+    ([first]) => first!,
+  )
   // Segments are kept only since the oldest of the recent backups. Erasures are repeated for every backup.
   const oldest = kept[0] ?? newest
   // A directory may also hold backup files of any age.

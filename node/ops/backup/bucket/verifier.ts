@@ -1,7 +1,6 @@
 import { hourMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { TimeSlice } from '../../../util/timing.ts'
-import { getCheckIntervalMs } from '../damage.ts'
 import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
 import {
@@ -16,6 +15,8 @@ import { findReach, listBackups, listCompleteBackups } from './retention.ts'
 
 const mebibyte = 1024 * 1024
 const objectsPerTurn = 2_000
+/** A round runs once per `--backup-every`, and at least this often. */
+const roundIntervalMsMax = 600_000
 
 /**
  * What one round may download of each group of objects, because providers charge for bytes and for requests.
@@ -87,7 +88,7 @@ export class BucketVerifier {
     if (damage !== null && isIntact && !this.#lacksImage(listing, damage.name))
       backupDamage.markRepaired(damage)
     this.#lastBackup = listCompleteBackups(listing.own).at(-1) ?? null
-    if (beganMs - this.#roundAtMs >= getCheckIntervalMs(everyMs)) {
+    if (beganMs - this.#roundAtMs >= Math.min(everyMs, roundIntervalMsMax)) {
       this.#roundAtMs = beganMs
       this.#due = listing
     }

@@ -239,7 +239,7 @@ export class BucketWriter {
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
     const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
-    // A node catches up only from what is signed, so a change of the secret needs a new backup.
+    // A starting node trusts only what is signed, so a change of the secret needs a new backup.
     const isUsable = isIntact && !isLogTooLong && isSigned(newest!.key, signer)
     this.#listed = { atMs, own, base: isUsable ? newest! : null }
     this.#unpruned = listing

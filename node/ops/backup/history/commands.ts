@@ -2,7 +2,9 @@ import { z } from 'zod'
 import { command, succeeded } from '../../../core/module.ts'
 import type { Meta } from '../../../core/sqlite/meta.ts'
 import { generationIdSchema } from '../../../util/generations.ts'
-import { historiesMax } from './histories.ts'
+
+/** The most histories of one cluster that are told apart, and that a history remembers. */
+export const historiesMax = 100
 
 /** Another history of this cluster, named by its last generation. */
 type OtherHistory = { readonly id: string }

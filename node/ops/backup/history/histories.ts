@@ -20,9 +20,8 @@ import {
 import { decodeObject } from '../bucket/objects.ts'
 import type { Bucket } from '../bucket/port.ts'
 import { findLastChange } from '../bucket/retention.ts'
+import { historiesMax } from './commands.ts'
 
-/** The most histories of one cluster that are told apart, and that a history remembers. */
-export const historiesMax = 100
 /** Fits the longest record. A node reads records before it starts, and the bucket's key can plant one. */
 const recordSizeBytesMax = 128 * 1024
 

@@ -1,15 +1,15 @@
+import type { StoredHistory } from '../../../core/cluster/timelines/hold-note.ts'
+import { clockStepMsMax } from '../../../core/cluster/timelines/hold.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
-import type { StoredHistory } from '../../../core/state/hold-note.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
-import type { LogIndex } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
 import { putFencingRecord, readFencingRecords } from '../bucket/fencing.ts'
-import { createKey, filterObjects, formatFencingPrefix, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
+import { createKey, formatFencingPrefix, formatStem, isSigned, type Stored } from '../bucket/keys.ts'
 import { listChangesAfter, parseListing, take } from '../bucket/listing.ts'
 import { encodeBlock, encodeObject } from '../bucket/objects.ts'
-import type { Bucket } from '../bucket/port.ts'
-import { findLastChange } from '../bucket/retention.ts'
+import type { Bucket, ListedObject } from '../bucket/port.ts'
+import { findLastChange, findSpan } from '../bucket/retention.ts'
 import { recordFork, type ForkRows } from './commands.ts'
 import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
 import { replyToProbes } from './signs-of-life.ts'
@@ -28,11 +28,13 @@ export class HistoryMonitor {
   readonly #core: Core<ForkRows>
   readonly #bucket: Bucket
   readonly #fencingCache = new Map<string, FencingRecord | null>()
-  /** The upload of the record for the generation that begins at `index`. */
-  #published: { readonly index: LogIndex; readonly done: Promise<void> } | null = null
+  /** The index at which the generation of the last uploaded record begins. */
+  #publishedIndex = -1
   #otherRecordCount = 0
   /** The monotonic time at which this node last found a new record of another history. */
   foundOtherAtMs = -Infinity
+  /** Apply this before parsing a listing, because parsing downloads each object that has the wrong size. */
+  readonly #isSigned = ({ key }: ListedObject): boolean => isSigned(key, this.#core.signer)
 
   constructor(core: Core<ForkRows>, bucket: Bucket) {
     this.#core = core
@@ -57,11 +59,12 @@ export class HistoryMonitor {
   }
 
   /**
-   * Stops this node if another cluster has replaced it, keeps this cluster's own fencing record in the bucket,
-   * and replies to probes. Returns this cluster's signed history records, which are in the same folder.
+   * Stops this node if another cluster has replaced it, keeps this cluster's own fencing record in the
+   * bucket, and replies to probes. Returns this cluster's signed history records, which are in the same
+   * folder.
    */
   async #checkFencingFolder(): Promise<Stored<'history'>[]> {
-    const { clock, fence, log, raftDriver, random, signer, stores } = this.#core
+    const { clock, fence, log, raftDriver, random, stores } = this.#core
     const bucket = this.#bucket
     const { origin, cluster } = this.#getId()
     const objects = await take(bucket.list(formatFencingPrefix(origin)), listedMax)
@@ -74,8 +77,8 @@ export class HistoryMonitor {
       await putFencingRecord(bucket, origin, own, random).catch(ignoreExpected)
     if (log.isPrimary()) await replyToProbes(bucket, objects).catch(ignoreExpected)
 
-    const timeline = (await parseListing(bucket, objects)).timelines.find((one) => one.cluster === cluster)
-    const records = timeline?.history.filter(({ key }) => isSigned(key, signer)) ?? []
+    const { timelines } = await parseListing(bucket, objects.filter(this.#isSigned))
+    const records = timelines.find((one) => one.cluster === cluster)?.history ?? []
     const otherCount = records.filter(({ stamp }) => !belongsTo(stores.shop.generations(), stamp)).length
     if (otherCount > this.#otherRecordCount) this.foundOtherAtMs = clock.monotonicMs()
     this.#otherRecordCount = otherCount
@@ -87,10 +90,9 @@ export class HistoryMonitor {
    * has signed count, so somebody who has only the bucket's key can't put the shop on hold.
    */
   async #readLaterHistories(records: Promise<Stored<'history'>[]>): Promise<StoredHistory[]> {
-    const { signer, stores } = this.#core
+    const { stores } = this.#core
     const { index } = stores.shop.lastChange()
-    const listed = await listChangesAfter(this.#bucket, this.#getId(), index)
-    const signed = filterObjects(listed, ({ key }) => isSigned(key, signer))
+    const signed = await listChangesAfter(this.#bucket, this.#getId(), index, this.#isSigned)
     if (findLastChange(signed) <= index) return []
     const histories = await splitHistories(this.#bucket, { ...signed, history: await records })
     const all = histories.flatMap(({ generations, record }) => (record === null ? [] : [generations]))
@@ -112,10 +114,14 @@ export class HistoryMonitor {
    * @throws `no-primary`
    */
   async recordForks(others: readonly History[]): Promise<void> {
-    const { hold, log, stores } = this.#core
-    for (const { name } of others) {
-      // A node that has not been compared with the bucket yet may be the old copy itself.
-      if (hold.isCheckDue() || !hold.mayLead()) return
+    const { clock, hold, log, stores } = this.#core
+    for (const other of others) {
+      const { name } = other
+      // This node may be the old copy itself if it has not been compared with the bucket yet. It may also
+      // have resumed from memory with a clock that is still behind, so that the other history lies in its
+      // future. Recording the fork would prevent the hold that the correction of the clock is about to begin.
+      const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
+      if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
       if (!stores.shop.otherHistories.list().some(({ id }) => id === name))
         await log.submit(recordFork, { history: name }, { waitLocal: true })
     }
@@ -130,17 +136,12 @@ export class HistoryMonitor {
     const { clock, random, signer, stores } = this.#core
     const generations = stores.shop.generations()
     const index = generations.at(-1)?.index
-    if (index === undefined) return
-    if (this.#published?.index !== index || isLost) {
-      const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
-      const stem = formatStem({ ...this.#getId(), writtenBy: generations }, 'history', fields)
-      const bytes = encodeObject([encodeBlock([{ generations, rivals: stores.shop.otherHistories.list() }])])
-      this.#published = { index, done: this.#bucket.put(createKey(stem, bytes, random, signer), bytes) }
-    }
-    const published = this.#published
-    await published.done.catch((error: unknown) => {
-      if (this.#published === published) this.#published = null
-      throw error
-    })
+    if (index === undefined || (index === this.#publishedIndex && !isLost)) return
+    // Tasks that run at the same time may each upload a record. The extra copies are harmless.
+    const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
+    const stem = formatStem({ ...this.#getId(), writtenBy: generations }, 'history', fields)
+    const bytes = encodeObject([encodeBlock([{ generations, rivals: stores.shop.otherHistories.list() }])])
+    await this.#bucket.put(createKey(stem, bytes, random, signer), bytes)
+    this.#publishedIndex = index
   }
 }

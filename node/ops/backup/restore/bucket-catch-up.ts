@@ -1,6 +1,6 @@
 /**
- * Adds what only the bucket has to the node from which `souk recover` makes a new cluster. No other code brings
- * a node up to date from the bucket.
+ * Adds what only the bucket has to the node from which `souk recover` makes a new cluster. No other code
+ * brings a node up to date from the bucket.
  */
 
 import type { FencingSigner } from '../../../core/cluster/timelines/fencing.ts'
@@ -8,19 +8,25 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { isDamaged } from '../../../core/log/checksums.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
-import { needsOldRules } from '../../../core/state/entry.ts'
+import { decodeEntry, needsOldRules } from '../../../core/state/entry.ts'
 import type { ShopStores } from '../../../modules.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { findForkIndex, type Generations } from '../../../util/generations.ts'
-import type { LogIndex } from '../../../util/ids.ts'
+import { findForkIndex } from '../../../util/generations.ts'
+import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { readFencingRecords } from '../bucket/fencing.ts'
-import { isSigned, type Stored, type StoredImage, type TimelineId } from '../bucket/keys.ts'
-import { listBucket } from '../bucket/listing.ts'
+import { isSigned, type Stored, type StoredImage } from '../bucket/keys.ts'
+import { extendLog, listBucket } from '../bucket/listing.ts'
 import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
-import { BucketReader, dateHistories, describeTimeline, listClusters, readSegments } from '../bucket/reader.ts'
+import {
+  BucketReader,
+  dateHistories,
+  describeTimeline,
+  listClusters,
+  readSegments,
+} from '../bucket/reader.ts'
 import { findLastChange, findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Backup } from '../file.ts'
 import { hasOwnChanges, listHistories, type History } from '../history/histories.ts'
@@ -28,16 +34,11 @@ import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 
 /** A surviving node, as far as a comparison with its backup needs it. */
-export type SurvivorPosition = TimelineId & {
-  readonly appliedIndex: LogIndex
-  /** The last applied entry that is a change. Later ones are no-ops and housekeeping, and can be given up. */
-  readonly changedIndex: LogIndex
-  /** The generations of the applied entries. */
-  readonly generations: Generations
+export type SurvivorPosition = {
+  readonly shop: ShopStores['shop']
+  readonly cluster: ClusterId
   /** The last entry of its log that is known to be committed, or null if it does not store the log. */
   readonly committedIndex: LogIndex | null
-  /** What its cluster has replaced. */
-  readonly replaces: ClusterIndexes | undefined
   /** The cluster secret, or null if the command has none. */
   readonly signer: FencingSigner | null
 }
@@ -80,17 +81,21 @@ type Plan = {
  * needs that backup. So does a survivor that has applied entries of its own, such as the no-op of an election
  * while its bucket was down.
  */
-function planCatchUp(history: History, survivor: SurvivorPosition, committedIndex: LogIndex): Plan {
-  const { appliedIndex, generations, signer } = survivor
-  const forkIndex = findForkIndex(generations, history.generations)
-  const hasForked = forkIndex < appliedIndex
+function planCatchUp(history: History, { shop, signer }: SurvivorPosition, committedIndex: LogIndex): Plan {
+  const forkIndex = findForkIndex(shop.generations(), history.generations)
+  const hasForked = forkIndex < shop.applied().index
   const sharedIndex = hasForked ? forkIndex : committedIndex
   const byLog = hasForked ? sharedIndex : findReach(history, { index: sharedIndex, atMs: 0 }).index
   const backup = listCompleteBackups(history).at(-1)
   // Never replace the survivor's rows with a backup that somebody without the secret may have planted.
   const isTrusted = backup !== undefined && (signer === null || isSigned(backup.key, signer))
   const byBackup = isTrusted && byLog < findLastChange(history) ? findReach(history, backup).index : 0
-  return { history, sharedIndex, backup: byBackup > byLog ? backup! : null, reachIndex: Math.max(byLog, byBackup) }
+  return {
+    history,
+    sharedIndex,
+    backup: byBackup > byLog ? backup! : null,
+    reachIndex: Math.max(byLog, byBackup),
+  }
 }
 
 /** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
@@ -111,17 +116,24 @@ function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
   })
 }
 
-/**
- * Passes the history's entries after `afterIndex` to `store`. The survivor has those through `knownIndex`
- * already, so the bucket may lack them. Returns the damage that ends the entries early, or null.
- */
+/** Where the entries that are added to a survivor begin. */
+type LogStart = {
+  readonly afterIndex: LogIndex
+  /** The survivor has the entries through this index already, so the bucket may lack them. */
+  readonly knownIndex?: LogIndex
+  /** The checksum of the survivor's log through `afterIndex`, which the next command must continue. */
+  readonly checksum?: number
+}
+
+/** Passes the history's entries to `store`. Returns the damage that ends the entries early, or null. */
 async function copyEntries(
   reader: BucketReader,
   { history, reachIndex }: Plan,
-  { afterIndex, knownIndex = afterIndex }: { readonly afterIndex: LogIndex; readonly knownIndex?: LogIndex },
+  { afterIndex, knownIndex = afterIndex, checksum }: LogStart,
   store: (entries: readonly LogEntry[]) => void,
 ): Promise<LogDamage | null> {
-  // A survivor that has gone its own way is beyond the last shared entry. The segments don't continue its log.
+  // The bucket has nothing more, or the survivor has applied other entries, which the segments don't
+  // continue.
   if (reachIndex <= afterIndex) return null
   let index = afterIndex
   let description = 'the bucket has changed'
@@ -132,6 +144,16 @@ async function copyEntries(
       const fresh = entries.slice(Math.max(0, index + 1 - from))
       const old = fresh.find(needsOldRules)
       if (old !== undefined) throw new SoukError('conflict', describeOldSegment(old.index))
+      // A process that has resumed from memory makes changes of its own without beginning a generation. Only
+      // the checksum shows that the bucket's entries were computed on other rows.
+      const command = fresh.find(({ kind }) => kind === 'command')
+      if (
+        command &&
+        fresh[0]!.index === afterIndex + 1 &&
+        checksum &&
+        decodeEntry(command).previousChecksum !== checksum
+      )
+        return { description: 'this node and the bucket have different changes', reachIndex: knownIndex }
       store(fresh)
       index = through
     }
@@ -166,7 +188,8 @@ async function catchUpHistory(
   if (backup !== null) {
     const full = await downloadBackup({ reader, timeline }, [backup], ports)
     if (typeof full === 'string') return { description: full, reachIndex: sharedIndex }
-    // A backup that is older than the survivor's rows may replace them only if intact segments lead beyond them.
+    // A backup that is older than the survivor's rows may replace them only if intact segments lead beyond
+    // them.
     const damage = await copyEntries(reader, plan, { afterIndex: backup.index }, () => undefined)
     if (damage !== null && damage.reachIndex <= sharedIndex) return { ...damage, reachIndex: sharedIndex }
     await installBackup(stores, full.backup)
@@ -174,9 +197,10 @@ async function catchUpHistory(
   const { index, term, config } = shop.applied()
   // An earlier attempt may have been interrupted between installing the backup and emptying the log.
   if (!log.covers({ index, term })) log.rewindTo(index, term, config)
-  // Start at the applied index, so that entries which the survivor only infers to be committed are compared too.
-  const range = { afterIndex: index, knownIndex: backup === null ? sharedIndex : index }
-  return await copyEntries(reader, plan, range, (entries) => appendCommitted(log, entries))
+  // Start at the applied index, so that entries which the survivor only infers to be committed are compared
+  // too.
+  const start = { afterIndex: index, knownIndex: backup ? index : sharedIndex, checksum: shop.logChecksum() }
+  return await copyEntries(reader, plan, start, (entries) => appendCommitted(log, entries))
 }
 
 async function copyImages(reader: BucketReader, all: readonly StoredImage[], { images }: CatchUpPorts) {
@@ -199,12 +223,18 @@ export async function compareWithBucket(
   bucket: Bucket,
   survivor: SurvivorPosition,
 ): Promise<BackupComparison> {
-  const { origin, cluster, changedIndex, committedIndex, generations } = survivor
+  const { shop, cluster, committedIndex } = survivor
+  const origin = shop.timelines.origin()!
+  const generations = shop.generations()
+  // The entries after the last change are no-ops and housekeeping, and can be given up.
+  const changedIndex = shop.lastChange().index
   const listing = await listBucket(bucket, { withDeleted: true })
   const records = await readFencingRecords(bucket, origin)
-  const histories = await listHistories(
-    bucket,
-    listing.timelines.filter((timeline) => timeline.origin === origin),
+  const timelines = listing.timelines.filter((timeline) => timeline.origin === origin)
+  // The listing of the log starts at the cluster's newest backup, which may be incomplete or another
+  // history's.
+  const histories = await mapConcurrently(await listHistories(bucket, timelines), 1, (one) =>
+    extendLog(bucket, one, listCompleteBackups(one).at(-1)?.index ?? changedIndex),
   )
   const related = dateHistories(histories, records).kept
   const continuations = related.filter(
@@ -216,9 +246,9 @@ export async function compareWithBucket(
     own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
   const reachIndex = plan?.reachIndex ?? committedIndex ?? 0
   // What the earlier clusters have is no reason to restore the backup instead.
-  const earlier = Object.keys(survivor.replaces ?? {}).map((one) => [one, Infinity])
+  const earlier = Object.keys(shop.timelines.current()?.replaces ?? {}).map((one) => [one, Infinity])
   const covered = { ...Object.fromEntries(earlier), [cluster]: reachIndex } as ClusterIndexes
-  const isLacked = (one: History): boolean =>
+  const isLacked = (one: (typeof related)[number]): boolean =>
     one.cluster !== cluster || one === own
       ? isAbandoned(one, covered)
       : hasOwnChanges(one, own?.generations ?? generations) ||

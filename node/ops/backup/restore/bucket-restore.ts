@@ -180,7 +180,7 @@ class Restore {
     const reader = this.#reader
     const ports = this.#ports
     const { toMs, checksAll } = this.#choice
-    const onDamage = this.#onDamage.bind(this)
+    const onDamage = this.#onDamage
     const { stores, images, absentImages, ...full } = await replayTimeline(
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
@@ -223,7 +223,7 @@ class Restore {
     }
   }
 
-  #onDamage(damage: string, intactMs?: number): void {
+  readonly #onDamage = (damage: string, intactMs?: number): void => {
     if (this.#choice.allowIncomplete) return void this.#notes.push(`incomplete: ${damage}`)
     const remedy =
       intactMs === undefined

@@ -73,10 +73,13 @@ describe('until an fsync of the log has ended', () => {
       const { vote } = stores.log.hardState()
       return vote !== null && (vote === id) === (kind === 'vote')
     }
+    // Two candidates may refuse each other meanwhile. A refusal promises nothing, so it needs no fsync.
+    const isSent = ({ message }: DriverNode['sent'][number]): boolean =>
+      message.kind === kind && !('granted' in message && !message.granted)
     await expectWait(
       cluster,
       () => cluster.nodes.some(hasVoted),
-      () => cluster.nodes.some(({ sent }) => sent.some(({ message }) => message.kind === kind)),
+      () => cluster.nodes.some(({ sent }) => sent.some(isSent)),
     )
   })
 })

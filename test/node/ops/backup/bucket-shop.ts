@@ -69,7 +69,9 @@ export async function addPoster(cluster: SimulatedCluster): Promise<ImageName> {
   return name
 }
 
-/** Copies a host's disk. Returns the function that boots the host from that copy, without its later images. */
+/**
+ * Copies a host's disk. Returns the function that boots the host from that copy, without its later images.
+ */
 export function takeSnapshot(host: Host): () => void {
   const disk = host.image()
   return () => {

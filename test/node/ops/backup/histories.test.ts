@@ -41,7 +41,10 @@ test('a planted record that unpacks to more than any real one is not parsed', as
   expect(await splitHistories(bucket, await list())).toHaveLength(1)
 })
 
-/** Lets a shop sell from a snapshot while its bucket is down, and waits until it has recorded the other history. */
+/**
+ * Lets a shop sell from a snapshot while its bucket is down, and waits until it has recorded the other
+ * history.
+ */
 async function forkShop() {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!

@@ -1,11 +1,13 @@
 // @module-tag quick
 
 /**
- * A shop whose data is old or a copy goes on hold, and `souk recover` ends the hold (P29). The first test runs
- * each story of the simulator once. The other tests check what those stories don't.
+ * A shop whose data is old or a copy goes on hold, and `souk recover` ends the hold (P29). The first test
+ * runs each story of the simulator once. The other tests check what those stories don't.
  */
 
 import { describe, expect, test } from 'vitest'
+import { emptyHoldNote } from '../../../../node/core/cluster/timelines/hold-note.ts'
+import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { hourMs, minuteMs } from '../../../../node/util/durations.ts'
@@ -25,7 +27,7 @@ import {
   waitForCopy,
 } from './bucket-shop.ts'
 
-function waitForHold(cluster: SimulatedCluster): Promise<void> {
+function expectHold(cluster: SimulatedCluster): Promise<void> {
   return cluster.poll('the shop is on hold', () => cluster.up.every(isOnHold))
 }
 
@@ -40,6 +42,19 @@ async function recover(
   host.start()
   await cluster.waitFor('the host is the primary', () => cluster.primary === host)
   return report
+}
+
+/**
+ * Returns a shop that has resumed from a snapshot with memory, and whose clock is not corrected yet. Its
+ * bucket has what the shop did in `goOn` after the snapshot. Two clusters with one seed are equal up to that
+ * point.
+ */
+async function resumeFromMemory(goOn: (cluster: SimulatedCluster) => Promise<unknown>) {
+  const original = await startShop(1)
+  const resumed = await startShop(1)
+  await goOn(original.cluster)
+  for (const [key, bytes] of original.bucket.objects) resumed.bucket.objects.set(key, bytes)
+  return resumed
 }
 
 function startOnOtherMachine(host: Host): void {
@@ -62,7 +77,7 @@ describe('a host that boots from a snapshot', () => {
     const boot = takeSnapshot(host)
     await sellAndCopy(cluster)
     boot()
-    await waitForHold(cluster)
+    await expectHold(cluster)
     expect(host.api.cluster.view().condition).toMatchObject({
       state: 'waiting',
       sentence:
@@ -103,7 +118,7 @@ describe('a host that boots from a snapshot', () => {
     const key = listKeys(bucket, 'log').at(-1)!
     await bucket.put(key, bucket.objects.get(key)!.with(0, 0))
     boot()
-    await waitForHold(cluster)
+    await expectHold(cluster)
   })
 
   test('sells if the later changes are not signed with its secret, and reports them', async () => {
@@ -119,7 +134,7 @@ describe('a host that boots from a snapshot', () => {
     expect(host.api.cluster.view().condition.sentence).toContain('second history')
   })
 
-  test('cancels no unpaid order while its bucket is down, because the bucket may have the payment', async () => {
+  test('cancels no unpaid order while the bucket that may have the payment is down', async () => {
     const { cluster, bucket } = await startShop(1)
     const host = cluster.primary!
     const seller = { name: 'Kiln', address: '2 Market Street', taxId: '', note: '' }
@@ -137,7 +152,7 @@ describe('a host that boots from a snapshot', () => {
     await cluster.fastForward(150_000)
     expect(host.stores.shop.orders.get(id)!.status).toBe('placed')
     bucket.findFault = () => null
-    await waitForHold(cluster)
+    await expectHold(cluster)
     await recover(cluster, { bucket })
     expect(host.stores.shop.orders.get(id)!.status).toBe('paid')
     expect(host.stores.shop.invoices.listNumbers(id)).toEqual(invoices)
@@ -153,10 +168,38 @@ test('three snapshots stay on hold although one host can’t reach the bucket', 
   bucket.findFault = (node) => (node === 'n1' ? 'down' : null)
   for (const boot of boots) boot()
   expect(await cluster.until(() => cluster.primary !== null, 15_000)).toBe(false)
-  expect(cluster.up.map(isOnHold)).toEqual([true, true, true])
+  expect(cluster.up.filter(isOnHold)).toHaveLength(3)
 })
 
-test('a secondary that returns alone after missing orders asks for the other hosts, not for a recovery', async () => {
+test('a member that is no voter names the hold too', async () => {
+  const { cluster } = await startShop(4)
+  await cluster.runFor(3_000)
+  const boots = cluster.hosts.map(takeSnapshot)
+  await sellAndCopy(cluster)
+  for (const host of cluster.hosts) host.kill()
+  for (const boot of boots) boot()
+  await expectHold(cluster)
+})
+
+test('if one voter is an old copy and another is down, the status first asks for the latter', async () => {
+  const cluster = await stockedCluster(3)
+  const [first, reverted, third] = cluster.hosts as [Host, Host, Host]
+  await cluster.runFor(3_000)
+  const boot = takeSnapshot(reverted)
+  await sell(cluster)
+  await cluster.runFor(3_000)
+  // The others still take this host for alive when it returns.
+  reverted.isRolledBack = true
+  boot()
+  await cluster.waitFor('the old copy has stopped', () => !reverted.isUp)
+  await cluster.run(third.stop())
+  await expectHold(cluster)
+  expect(first.api.cluster.view().condition.remedy).toMatch(/^First try to start n3\. .+souk recover/)
+  third.start()
+  expect((await sell(cluster)).status).toBe('placed')
+})
+
+test('a lagging secondary that returns alone asks for the other hosts, not for a recovery', async () => {
   const { cluster } = await startShop(3)
   const secondary = cluster.hosts.find((host) => host !== cluster.primary)!
   secondary.kill()
@@ -184,7 +227,7 @@ test('two hosts that sell from old disks do not stop for the third host, which h
   cluster.mayLog = /no member accepts this node/
   third.start()
   await cluster.runFor(20_000)
-  expect([one.isUp, two.isUp]).toEqual([true, true])
+  expect({ one: one.isUp, two: two.isUp }).toEqual({ one: true, two: true })
   expect((await sell(cluster)).status).toBe('placed')
 })
 
@@ -225,12 +268,27 @@ describe('after a jump of the clock', () => {
     expect(await cluster.until(() => shop.applied().index > index, 4_000)).toBe(false)
   })
 
+  test('a process that has resumed from memory goes on hold even if the jump comes late', async () => {
+    const { cluster } = await resumeFromMemory(async (original) => {
+      await original.runFor(minuteMs)
+      takeSnapshot(original.primary!)()
+      await sellAndCopy(original)
+    })
+    const host = cluster.primary!
+    await cluster.poll('it reports the other history', () =>
+      host.api.cluster.view().condition.sentence.includes('second history'),
+    )
+    host.setClock(2 * hourMs)
+    await expectHold(cluster)
+  })
+
   test('a shop whose bucket has nothing more sells again, in a new generation', async () => {
     const { cluster } = await startShop(1)
     const { shop } = cluster.primary!.stores
     cluster.primary!.setClock(2 * hourMs)
     await cluster.waitFor('a generation has begun', () => shop.generations().length === 2)
     await sellAndCopy(cluster)
+    expect(isOnHold(cluster.primary!)).toBe(false)
   })
 })
 
@@ -241,12 +299,23 @@ describe('a host without a bucket that starts on another machine', () => {
     const { machineId } = host
     host.kill()
     startOnOtherMachine(host)
-    await waitForHold(cluster)
+    await expectHold(cluster)
     expect(host.api.cluster.view().condition.sentence).toContain('last used on another machine')
     host.kill()
     host.machineId = machineId
     host.start()
     expect((await sell(cluster)).status).toBe('placed')
+  })
+
+  test('stays on hold if it starts once without an id', async () => {
+    const cluster = await stockedCluster(1)
+    const host = cluster.primary!
+    for (const machineId of ['clone', null, 'clone']) {
+      host.kill()
+      host.machineId = machineId
+      host.start()
+      await expectHold(cluster)
+    }
   })
 
   test('can’t be confirmed as moved after a crash, because the disk may lack orders', async () => {
@@ -257,7 +326,7 @@ describe('a host without a bucket that starts on another machine', () => {
     await sell(cluster)
     host.kill()
     startOnOtherMachine(host)
-    await waitForHold(cluster)
+    await expectHold(cluster)
     await expect(recover(cluster, { isMove: true })).rejects.toThrow('-moved is not the confirmation')
   })
 
@@ -279,12 +348,11 @@ describe('a host without a bucket that starts on another machine', () => {
   ] as const)('sells if the machine %s', async ([, before, after]) => {
     const cluster = await stockedCluster(1)
     const host = cluster.primary!
-    for (const machineId of [null, before, after]) {
-      host.kill()
-      host.machineId = machineId
-      host.start()
-      expect((await sell(cluster)).status).toBe('placed')
-    }
+    host.stores.local.setHoldNote({ ...emptyHoldNote, machineId: before })
+    host.kill()
+    host.machineId = after
+    host.start()
+    expect((await sell(cluster)).status).toBe('placed')
   })
 })
 
@@ -292,27 +360,30 @@ describe('souk recover', () => {
   test.for([
     ['the log', 24],
     ['a full backup, because retention has deleted the log', 1],
-  ] as const)('brings images and erasures back, and keeps the carts of the hold, with %s', async ([, keep]) => {
-    const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
-    const host = cluster.primary!
-    const erasedUser = cluster.guest()
-    const { id } = await sellAndCopy(cluster, 'erased@example.test', erasedUser)
-    await cluster.add(erasedUser, host)
-    const boot = takeSnapshot(host)
-    const image = await addPoster(cluster)
-    const user = cluster.guest()
-    await cluster.run(host.api.orders.change(id, { to: 'shipped' }))
-    await cluster.run(host.api.erasures.erase('erased@example.test'))
-    await cluster.runFor(25_000)
-    boot()
-    await waitForHold(cluster)
-    await cluster.add(user, host, 1)
-    await recover(cluster, { bucket })
-    expect(host.stores.shop.orders.get(id)!.contact).toBeFalsy()
-    expect(cluster.quantities(user)).toEqual([1])
-    await cluster.poll('the erased cart is gone', () => host.stores.local.isErased(erasedUser))
-    await cluster.poll('it has the image', () => host.parts.imageInventory.has(image))
-  })
+  ] as const)(
+    'brings images and erasures back, and keeps the carts of the hold, with %s',
+    async ([, keep]) => {
+      const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep })
+      const host = cluster.primary!
+      const erasedUser = cluster.guest()
+      const { id } = await sellAndCopy(cluster, 'erased@example.test', erasedUser)
+      await cluster.add(erasedUser, host)
+      const boot = takeSnapshot(host)
+      const image = await addPoster(cluster)
+      const user = cluster.guest()
+      await cluster.run(host.api.orders.change(id, { to: 'shipped' }))
+      await cluster.run(host.api.erasures.erase('erased@example.test'))
+      await cluster.runFor(25_000)
+      boot()
+      await expectHold(cluster)
+      await cluster.add(user, host, 1)
+      await recover(cluster, { bucket })
+      expect(host.stores.shop.orders.get(id)!.contact).toBeFalsy()
+      expect(cluster.quantities(user)).toEqual([1])
+      await cluster.poll('the erased cart is gone', () => host.stores.local.isErased(erasedUser))
+      await cluster.poll('it has the image', () => host.parts.imageInventory.has(image))
+    },
+  )
 
   test('keeps the host’s own data if the full backup that it needs is damaged', async () => {
     const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1 })
@@ -321,10 +392,42 @@ describe('souk recover', () => {
     await sellAndCopy(cluster)
     await cluster.runFor(25_000)
     boot()
-    await waitForHold(cluster)
+    await expectHold(cluster)
     for (const key of listKeys(bucket, 'part')) bucket.objects.set(key, bucket.objects.get(key)!.toReversed())
     await expect(recover(cluster, { bucket })).rejects.toThrow(/fails its checksum.+-without-backup$/)
     expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 1 order:')
+  })
+
+  test('adds nothing to a process that has resumed from memory and has sold since', async () => {
+    const { cluster, bucket } = await resumeFromMemory(async (original) => {
+      for (let count = 0; count < 5; count += 1) await sellAndCopy(original)
+    })
+    await sell(cluster, 'late@example.test')
+    cluster.primary!.setClock(2 * hourMs)
+    await expectHold(cluster)
+    await expect(recover(cluster, { bucket })).rejects.toThrow(/different changes.+-without-backup$/)
+    expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 1 order:')
+  })
+
+  test('adds the orders of its own history although another history has the newest full backup', async () => {
+    const { cluster, bucket } = await startShop(1, { everyMs: 60_000 })
+    const host = cluster.primary!
+    const bootFirst = takeSnapshot(host)
+    for (let count = 0; count < 12; count += 1) await sellAndCopy(cluster)
+    const { index } = host.stores.shop.lastChange()
+    await cluster.fastForward(150_000)
+    expect((await listBucket(bucket)).timelines[0]!.listedAfter).toBeGreaterThanOrEqual(index)
+    bucket.findFault = () => 'down'
+    bootFirst()
+    await sell(cluster)
+    bucket.findFault = () => null
+    await cluster.poll('it has recorded the fork', () => host.stores.shop.otherHistories.list().length > 0)
+    await waitForCopy(cluster)
+    const boot = takeSnapshot(host)
+    for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
+    boot()
+    await expectHold(cluster)
+    expect(await recover(cluster, { bucket, withoutBackup: true })).toContain('with 4 orders:')
   })
 
   test('does not offer to confirm a move if the backup has more', async () => {
@@ -338,7 +441,7 @@ describe('souk recover', () => {
     host.restore(disk)
     bucket.findFault = () => 'down'
     startOnOtherMachine(host)
-    await waitForHold(cluster)
+    await expectHold(cluster)
     await expect(recover(cluster, { bucket, isMove: true })).rejects.toThrow('-moved is not the confirmation')
   })
 })

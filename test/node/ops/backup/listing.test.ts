@@ -130,7 +130,7 @@ describe.for([
     const { server, bucket } = await connect(options)
     addLog(server, 1, 11_990)
     const key = add(server, createSegmentKey(id, 11_991, 12_010))
-    const { log } = await listChangesAfter(bucket, id, 12_005)
+    const { log } = await listChangesAfter(bucket, id, 12_005, () => true)
     expect(log.filter(({ through }) => through > 12_005)).toMatchObject([{ key }])
     expect(server.pageCount).toBeLessThanOrEqual(8)
   })
@@ -221,8 +221,8 @@ describe('with versioning', () => {
     deleteAll(server, '/part/')
     for (let count = 0; count < 600; count += 1) add(server, `${formatFolder(timeline!, 'part')}9-${count}`)
     const ports = { ...memoryReplayPorts, random: shop.cluster.random, nowMs: 0, isCopy: true }
-    const lines = await verifyRestorable(flags.backupTo, { ...flags, cluster: null }, ports)
-    expect(lines.join('\n')).toContain('orders: 1,')
+    const { facts } = await verifyRestorable(flags.backupTo, { ...flags, cluster: null }, ports)
+    expect(facts.join('\n')).toContain('orders: 1,')
   })
 
   test('--to finds a time whose backup and segments are deleted', async () => {

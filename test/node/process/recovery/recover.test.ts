@@ -38,7 +38,13 @@ import {
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
 const { createFile } = memoryReplayPorts
-const ports = { createFile, random, logger, compare: null, images: { has: () => true, store: () => undefined } }
+const ports = {
+  createFile,
+  random,
+  logger,
+  compare: null,
+  images: { has: () => true, store: () => undefined },
+}
 const recovered = '07'.repeat(16) as ClusterId
 const confirmation = clusterId.slice(0, 8)
 
@@ -303,10 +309,11 @@ describe('an interrupted recovery', () => {
     expect(readState(directory)).toEqual(whole)
   })
 
-  test('changes nothing before its first step, and is complete after its last', async () => {
+  test('keeps the node from starting before its first step, and is complete after its last', async () => {
     const directory = survivorDirectory()
     expect(await attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
-    expect(readClusterId(directory)).toBe(clusterId)
+    // The entries of a bucket would have been added by now, so the node must not start without the rest.
+    expect(catchMessage(() => openStores(directory, options()))).toContain('directory is unfinished')
     expect(await attempt(directory, confirmation, crashAt('finish', 'after'))).toContain('killed')
     expect(readState(directory)).toEqual(whole)
   })

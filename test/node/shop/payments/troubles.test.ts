@@ -92,3 +92,16 @@ test('a voter that lacks the gateway of an open payment is a trouble until that 
   shop.account.pay(url)
   await expectKinds(shop.cluster, [])
 })
+
+test('a clone that is on hold sends no request to the provider', async () => {
+  const shop = await new StripeShop().start({ hasOwnVoters: false })
+  const { node } = shop
+  let requestCount = 0
+  node.kill()
+  shop.account.intercept = () => void (requestCount += 1)
+  node.machineId = 'clone'
+  node.start()
+  await shop.cluster.runFor(20_000)
+  expect(listKinds(node)).toContain('on-hold')
+  expect(requestCount).toBe(0)
+})

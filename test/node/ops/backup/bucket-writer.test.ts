@@ -80,7 +80,7 @@ test('a steady stream of images is no lag while the bucket keeps up', async () =
   expect(api.cluster.view().backup?.lagMs).toBeLessThan(1_500)
 })
 
-test('an idle shop stays healthy, and writes only the record of a restart of all its nodes', async () => {
+test('an idle shop stays healthy, and writes nothing, even after a restart of all its nodes', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 10_000, keep: 2 })
   await addPoster(cluster)
   await sell(cluster)
@@ -93,9 +93,7 @@ test('an idle shop stays healthy, and writes only the record of a restart of all
   for (const host of cluster.hosts) host.kill()
   for (const host of cluster.hosts) host.start()
   await cluster.fastForward(660_000)
-  expect([...new Set(bucket.writes.slice(writes.length))].join('\n')).toMatch(
-    /^put .*\/history\/.*\ndelete .*\/history\/.*$/,
-  )
+  expect(bucket.writes).toEqual(writes)
   const { condition, backup, appliedIndex } = cluster.host('n2').api.cluster.view()
   expect(condition.state).toBe('well')
   expect(backup?.lagMs).toBe(0)

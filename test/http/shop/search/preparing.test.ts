@@ -109,11 +109,13 @@ test('in a long build, shoppers get uncached results marked as partial, and staf
   const defer = clock.defer.bind(clock)
   const held = Promise.withResolvers<() => void>()
   const { version } = shop.textIndex
+  let isHeld = false
   const indexing = vi.spyOn(shop.textIndex, 'prepare').mockImplementation(() => {
-    const hasMore = prepare()
-    if (shop.textIndex.version < version + segmentRows + 10) return hasMore
-    vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
-    return hasMore
+    if (shop.textIndex.version < version + segmentRows + 10) return prepare()
+    // Another task that yields resumes the build too, so the build must make no progress from now on.
+    if (!isHeld) vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
+    isHeld = true
+    return true
   })
   const pins = Array.from({ length: count }, (_, number) => {
     const [title, description] = number < segmentRows - 1 ? ['Pin', ''] : ['Needle pin', 'x '.repeat(5_000)]
@@ -126,7 +128,6 @@ test('in a long build, shoppers get uncached results marked as partial, and staf
   })
   put(shop, ...pins)
   const step = await held.promise
-  indexing.mockRestore()
   const path = '/api/products?q=pin&nearest=true&facets=true'
   const withTotal = (total: number) => ({ total, facets: { vendor: [{ count: total }] } })
   expect((await get(path)).json).toMatchObject({
@@ -138,6 +139,7 @@ test('in a long build, shoppers get uncached results marked as partial, and staf
   expect((await get('/api/admin/orders?q=ada')).status).toBe(200)
   expect((await clerk.get('/admin/search?q=ada')).text).toContain('The search index is being built')
   const exact = get('/api/products?q=pin')
+  indexing.mockRestore()
   defer(step)
   expect((await exact).json).toMatchObject({ total: count })
   expect((await get(path)).json).toMatchObject({ ...withTotal(count), nearest: null })

@@ -27,7 +27,7 @@ type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed' | 'cl
   placements: readonly Placement[]
 }
 
-type MembersOptions = Dependencies<'clusterTime' | 'raftDriver' | 'rpc' | 'stores' | 'transport'>
+type MembersOptions = Dependencies<'clusterTime' | 'hold' | 'raftDriver' | 'rpc' | 'stores' | 'transport'>
 
 /** The member list. Voters read it from the log; non-voters fetch the newest version from any member. */
 export class Members {

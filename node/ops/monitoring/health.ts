@@ -210,11 +210,10 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
 
 function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
   const stale = typeof cause === 'string' ? [] : cause.staleNodes
-  const copies =
-    stale.length === 1
-      ? 'was started from an old copy of its disk'
-      : 'were started from old copies of their disks'
-  const why = typeof cause === 'string' ? holdTexts[cause] : `${formatList(stale, 'and')} ${copies}`
+  const why =
+    typeof cause === 'string'
+      ? holdTexts[cause]
+      : `an old copy of the disk was started at ${formatList(stale, 'and')}`
   // A voter that is only down may have the current data, and then ends the hold by returning.
   const absent = dead.filter((node) => !stale.includes(node))
   const first = absent.length === 0 ? '' : `First try to start ${formatList(absent, 'and')}. `

@@ -7,13 +7,13 @@ import { Hold } from '../../../node/core/cluster/timelines/hold.ts'
 import { LocalDatabase } from '../../../node/core/state/local.ts'
 import * as keys from '../../../node/ops/backup/bucket/keys.ts'
 import * as retention from '../../../node/ops/backup/bucket/retention.ts'
-import * as fork from '../../../node/ops/backup/fork.ts'
 import { HistoryMonitor } from '../../../node/ops/backup/history/monitor.ts'
 import * as signsOfLife from '../../../node/ops/backup/history/signs-of-life.ts'
 import * as takeover from '../../../node/ops/backup/history/takeover.ts'
+import { OrderTable } from '../../../node/shop/orders/orders-table.ts'
 import * as generations from '../../../node/util/generations.ts'
 import { runHostCopies, type CopyFault } from '../faults/host-copies.ts'
-import { mutate, withOverrides } from './mutations.ts'
+import { mutate } from './mutations.ts'
 import { toScenario } from './rescue-mutants.ts'
 import type { Mutant } from './simulation.ts'
 
@@ -89,9 +89,8 @@ export const historyMutants: readonly Mutant[] = [
     scenario: after('snapshot on the same machines'),
     violation: /P29: S-\d+ was given twice/,
     apply: () =>
-      mutate(fork, 'forkTimeline', (forkTimeline, tables, timeline) => {
-        const skipTo = () => undefined
-        forkTimeline(withOverrides(tables, { orders: withOverrides(tables.orders, { skipTo }) }), timeline)
+      mutate(OrderTable.prototype, 'skipTo', function (skipTo, count) {
+        if (count === this.numberCount() + 1) skipTo(count)
       }),
   },
   {

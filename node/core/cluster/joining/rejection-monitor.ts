@@ -13,7 +13,7 @@ const pollIntervalMs = 1_000
  */
 const recheckAfterMs = 100
 
-type RejectionMonitorOptions = Dependencies<'transport'> & {
+type RejectionMonitorOptions = Dependencies<'hold' | 'transport'> & {
   readonly members: () => readonly { readonly id: MemberId }[]
 }
 
@@ -34,7 +34,7 @@ export class RejectionMonitor {
 
   /** Returns why all reachable members reject this node, or null if one accepts it or none is reachable. */
   refusal(): string | null {
-    const { selfId, transport, members, clock } = this.#options
+    const { selfId, hold, transport, members, clock } = this.#options
     const nowMs = clock.monotonicMs()
     if (nowMs - this.#acceptedAtMs < recheckAfterMs) return null
     const others = members().filter(({ id }) => id !== selfId)
@@ -42,7 +42,10 @@ export class RejectionMonitor {
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
     if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
     const refusals = transport.refusals()
-    const first = others.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
+    // A node on another machine refuses old copies of its peers without making them stop. That is no reason
+    // to close its own pages during the hold.
+    const current = others.filter(({ id }) => !(hold.isMoved && hold.staleMembers.includes(id)))
+    const first = current.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
     return first === undefined ? null : `no member accepts this node: ${first.message}`
   }
 

@@ -203,9 +203,10 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
 /** Returns the names of the subfolders that are named after a cluster. */
 async function listClusterIds(bucket: Bucket, folder: string): Promise<Set<ClusterId>> {
   const ids = new Set<ClusterId>()
-  for await (const { key } of bucket.list(folder, { isShallow: true }))
-    if (/^[0-9a-f]{32}\//.test(key.slice(folder.length)))
-      ids.add(key.slice(folder.length).split('/')[0] as ClusterId)
+  for await (const { key } of bucket.list(folder, { isShallow: true })) {
+    const id = /^[0-9a-f]{32}(?=\/)/.exec(key.slice(folder.length))
+    if (id) ids.add(id[0] as ClusterId)
+  }
   return ids
 }
 

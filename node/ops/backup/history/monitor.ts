@@ -116,14 +116,13 @@ export class HistoryMonitor {
   async recordForks(others: readonly History[]): Promise<void> {
     const { clock, hold, log, stores } = this.#core
     for (const other of others) {
-      const { name } = other
       // This node may be the old copy itself if it has not been compared with the bucket yet. It may also
       // have resumed from memory with a clock that is still behind, so that the other history lies in its
       // future. Recording the fork would prevent the hold that the correction of the clock is about to begin.
       const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
       if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
-      if (!stores.shop.otherHistories.list().some(({ id }) => id === name))
-        await log.submit(recordFork, { history: name }, { waitLocal: true })
+      if (!stores.shop.otherHistories.list().some(({ id }) => id === other.name))
+        await log.submit(recordFork, { history: other.name }, { waitLocal: true })
     }
   }
 

@@ -2,6 +2,7 @@
 
 import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
+import type { EntryData } from '../../../core/state/entry.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
@@ -113,11 +114,8 @@ export async function listUnreplayed(
     log.filter(({ through }) => through > index),
   ))
     for (const entry of typeof entries === 'string' ? [] : entries) {
-      const command = tryParseJson(entry.data) as
-        | { id: string; atMs: number; kind?: string; body?: { kind: string } }
-        | undefined
-      // An entry of 1.0.0-rc.2 has the kind in its body.
-      if (entry.index > index && command !== undefined && (command.body ?? command).kind === placeOrder.kind)
+      const command = tryParseJson(entry.data) as EntryData | undefined
+      if (entry.index > index && command?.kind === placeOrder.kind)
         lines.set(command.id, `${command.id}  ${formatInstant(command.atMs)}  after the gap`)
     }
   return [...lines.values()]

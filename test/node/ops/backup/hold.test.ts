@@ -245,6 +245,25 @@ test('a node on another machine tells its peers nothing that could make them sto
   expect(reverted.isUp).toBe(true)
 })
 
+test('the newest of three snapshots on other machines keeps its carts open', async () => {
+  const cluster = await stockedCluster(3)
+  const newest = cluster.host('n1')
+  await cluster.runFor(3_000)
+  const boots = cluster.hosts.filter((host) => host !== newest).map(takeSnapshot)
+  await sell(cluster)
+  await cluster.runFor(3_000)
+  for (const host of cluster.hosts) {
+    host.kill()
+    host.machineId = `other ${host.machineId}`
+  }
+  for (const boot of boots) boot()
+  newest.start()
+  await expectHold(cluster)
+  const user = cluster.guest()
+  await cluster.add(user, newest, 1)
+  expect(cluster.quantities(user)).toContain(1)
+})
+
 test('background jobs wait for a bucket that is down at the start, but only for two minutes', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!

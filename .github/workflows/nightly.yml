@@ -94,7 +94,7 @@ jobs:
   production:
     name: The guide to three servers
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v7
         with:

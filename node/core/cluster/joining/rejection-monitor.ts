@@ -42,8 +42,8 @@ export class RejectionMonitor {
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
     if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
     const refusals = transport.refusals()
-    // A node on another machine refuses old copies of its peers without making them stop. That is no reason
-    // to close its own pages during the hold.
+    // Ignore the members with old disks while this node is on another machine. This node refuses those
+    // members without stopping them, and must keep serving pages during the hold.
     const current = others.filter(({ id }) => !(hold.isMoved && hold.staleMembers.includes(id)))
     const first = current.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
     return first === undefined ? null : `no member accepts this node: ${first.message}`

@@ -36,8 +36,8 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns why only `souk recover` can give this shop a primary, or null. It is null while too few voters
-   * are alive to tell, because a voter that is down may have the current data.
+   * Returns why the shop is on hold, or null. Without a live majority, the only possible cause is a voter
+   * whose disk is an old copy, because a voter that is only down may have the current data.
    */
   findCause(): HoldCause | null {
     const { failureDetector, hold, members, primaryTracker } = this.#options
@@ -61,8 +61,9 @@ export class HoldMonitor {
   }
 
   /**
-   * Returns the index of a change that this node lacks, or 0. Without a primary, it also counts what the
-   * other voters have found. This node may not reach the backup, or may not have restarted when they did.
+   * Returns the index of a change that this node lacks, or 0. Without a primary, the indexes that other
+   * voters report count too. This node may be unable to reach the backup, or may not have restarted, and so
+   * not have compared its log with the backup.
    */
   #findMissingIndex(): LogIndex {
     const { failureDetector, hold, primaryTracker, stores } = this.#options

@@ -69,8 +69,8 @@ export class Hold {
   }
 
   /**
-   * Runs the comparison with the backup, if one is due. `readHistories` returns the backup's histories. After
-   * it has succeeded once, nothing that appears in the backup can hold this process.
+   * Runs the comparison with the backup, if a comparison is due. `readHistories` returns the backup's
+   * histories. After a success, later changes in the backup can't hold this process until its clock jumps.
    * @throws What `readHistories` throws. The comparison then stays due.
    */
   async check(readHistories: () => Promise<readonly StoredHistory[]>): Promise<void> {
@@ -107,8 +107,9 @@ export class Hold {
     const ahead = laterHistories.filter((history) => this.#isAhead(history))
     // A secondary that has only been down is behind too, until it has applied the primary's entries.
     if (ahead.length < laterHistories.length) this.#save({ laterHistories: ahead })
-    // After a power failure, the log may end with committed entries that are not applied yet, so count them
-    // too. If they turn out to be other entries, the history is still ahead once they are applied.
+    // Compare with the end of the log, because a power failure can leave committed entries unapplied. If
+    // these entries differ from the history's entries, the history counts as ahead again once they are
+    // applied.
     const lastIndex = this.#options.stores.log.lastIndex()
     return ahead.find((history) => this.#isAhead(history, lastIndex))?.changedIndex ?? 0
   }
@@ -150,9 +151,9 @@ export class Hold {
   }
 
   /**
-   * Returns whether a history has all of this node's changes, and one beyond the entries through `endIndex`.
-   * If each side has changes of its own, neither is ahead: the shop has two histories, which the writer
-   * reports.
+   * Returns whether a history has all of this node's changes, and also a change that this node lacks. This
+   * node is taken to have the entries through `endIndex`, which defaults to the applied index. If each side
+   * has changes of its own, neither side is ahead, and the backup's writer reports two histories.
    */
   #isAhead({ generations, changedIndex }: StoredHistory, endIndex?: LogIndex): boolean {
     const { shop } = this.#options.stores

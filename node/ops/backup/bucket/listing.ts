@@ -2,9 +2,9 @@
  * Finds objects in a bucket. The node and all commands read the bucket through this module, so they see the
  * same objects.
  *
- * A busy shop writes 43,200 segments a day. They stay in the bucket if the key can't delete, and with
- * versioning they stay in the listing even after their deletion. So nothing here lists the whole log. A key
- * begins with a log index, which lets a listing start at the backup that it needs.
+ * A busy shop writes 43,200 segments a day. The segments stay in the bucket if the access key can't delete.
+ * With versioning, deleted segments stay in the listing too. So this module lists only the range of the log
+ * that a caller needs. A segment's name begins with a log index, so a listing can start at any backup.
  */
 
 import { mapConcurrently } from '../../../util/concurrency.ts'
@@ -167,7 +167,8 @@ async function listFolder(bucket: Bucket, folder: string, { isThorough }: Listin
   const page = await take(bucket.list(folder), isThorough ? Infinity : objectsPerPage)
   if (isThorough || page.length < objectsPerPage) return page
   const [oldest] = sortByKey(await Array.fromAsync(bucket.list(folder, { skipsDeleted: true })))
-  // This sorts just before the oldest index. With an existing key, rclone would skip by the time of writing.
+  // Start after a made-up key that sorts just before the oldest index. If `after` were the key of an existing
+  // object, rclone would skip all objects that were written before that object.
   const after = oldest?.key.split('-')[0]!.slice(0, -1) ?? folder
   return await Array.fromAsync(bucket.list(folder, { after }))
 }

@@ -116,9 +116,9 @@ export class HistoryMonitor {
   async recordForks(others: readonly History[]): Promise<void> {
     const { clock, hold, log, stores } = this.#core
     for (const other of others) {
-      // This node may be the old copy itself if it has not been compared with the bucket yet. It may also
-      // have resumed from memory with a clock that is still behind, so that the other history lies in its
-      // future. Recording the fork would prevent the hold that the correction of the clock is about to begin.
+      // Record no fork while this node may itself be the old copy, because the record would prevent its hold.
+      // That is so if its comparison with the bucket is due, or if it may not lead. It is also so if the
+      // other history ends in the future: this node may have resumed from memory, with its clock behind.
       const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
       if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
       if (!stores.shop.otherHistories.list().some(({ id }) => id === other.name))

@@ -77,9 +77,10 @@ type Plan = {
 }
 
 /**
- * Prefers the segments alone. The listing has only those since the newest full backup, so an older survivor
- * needs that backup. So does a survivor that has applied entries of its own, such as the no-op of an election
- * while its bucket was down.
+ * Chooses how the survivor catches up: from segments alone if possible, or else from the newest full backup
+ * and its segments. A survivor that is older than the backup needs the backup, because earlier segments are
+ * not listed. A survivor also needs the backup if it has applied entries that the history lacks, such as the
+ * no-op of an election while the bucket was down.
  */
 function planCatchUp(history: History, { shop, signer }: SurvivorPosition, committedIndex: LogIndex): Plan {
   const forkIndex = findForkIndex(shop.generations(), history.generations)

@@ -23,6 +23,7 @@ import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { root } from '../../repository/sources.ts'
 import { ApiClient } from '../api-client.ts'
+import { fetchStatus } from '../cluster-state.ts'
 import { ApiShopper } from '../shopper.ts'
 
 const nodes = ['n1', 'n2', 'n3'] as const
@@ -294,7 +295,7 @@ test(
   },
 )
 
-test('a host from a snapshot catches up, also if its backup is mounted late', async () => {
+test('a host from a snapshot goes on hold once its backup is mounted', async () => {
   const directory = join(temporaryDirectory(), 'backups')
   const snapshot = temporaryDirectory()
   await withCluster({ nodes: 1, env: { SOUK_BACKUP_TO: directory } }, async (cluster) => {
@@ -310,18 +311,13 @@ test('a host from a snapshot catches up, also if its backup is mounted late', as
     await sell(cluster, api)
     await restart(data, snapshot)
     await sell(cluster, api)
-    await restart(snapshot, data)
-    expect(await sell(cluster, api)).toBe('S-000003')
 
     renameSync(directory, `${directory}.unmounted`)
     await restart(snapshot, data)
     expect(await listNumbers(cluster, api)).toEqual(['S-000001'])
     renameSync(`${directory}.unmounted`, directory)
-    await until(
-      'it has caught up',
-      async () => (await listNumbers(cluster, api).catch(() => [])).length === 3,
-    )
-    expect(await sell(cluster, api)).toBe('S-000004')
+    const isOnHold = async () => (await fetchStatus(cluster, 'n1')).condition.troubles[0]?.kind === 'on-hold'
+    await until('the shop is on hold', isOnHold)
 
     const refused = await souk('restore', directory, '--take-over', '--data', temporaryDirectory())
     expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('n1 responds at') })

@@ -39,18 +39,25 @@ test('a zeroed page is repaired, whether a query or the background check finds i
     await waitForConvergence(cluster, nodes)
     const cases = [
       // A running voter reads this index all the time.
-      { node: 'n2', index: 'orders_by_changed', logged: 'it is rebuilt from the log or from another member' },
-      { node: 'n3', index: 'orders_by_payment', logged: 'installed a snapshot' },
+      {
+        node: 'n2',
+        index: 'orders_by_changed',
+        logged: 'it is rebuilt from the log or from another member',
+        kinds: [],
+      },
+      // The status reports what the background check has found for an hour, also after the repair.
+      { node: 'n3', index: 'orders_by_payment', logged: 'installed a snapshot', kinds: ['data-diverged'] },
     ]
-    for (const { node, index, logged } of cases) {
+    for (const { node, index, logged, kinds } of cases) {
       await cluster.crash(node)
       zeroIndex(join(cluster.directory, node, 'shop.db'), index)
       const logLength = cluster.log(node).length
       await cluster.launch(node)
       await until(`${node} has repaired it`, () => cluster.log(node).includes(logged, logLength))
-      await until(`${node} is well`, async () => {
+      await until(`${node} serves its orders again`, async () => {
         const view = await fetchStatus(cluster, node).catch(() => null)
-        return view?.condition.state === 'well' && view.halted === null && view.orders?.count === 1
+        const listed = view?.condition.troubles.map(({ kind }) => kind)
+        return listed?.join() === kinds.join() && view?.halted === null && view.orders?.count === 1
       })
       expect(cluster.log(node).slice(logLength)).toContain('shop.db is damaged')
       expect((await fetchOrders(cluster, node)).get(order.id)?.total.amount).toBe(6_990)

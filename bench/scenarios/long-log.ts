@@ -13,7 +13,7 @@ import { addLamp, createGuests, createOrder, putLamp } from '../shop.ts'
 
 const rounds = 3
 const pageDelayMs = 250
-const watchMs = 60_000
+const watchMs = 30_000
 const timeoutMs = 300_000
 const aim = { max: 1.2 } as const
 

@@ -2,6 +2,7 @@
 
 import { TimelineFence } from '../../../node/core/cluster/timelines/fencing.ts'
 import * as retention from '../../../node/ops/backup/bucket/retention.ts'
+import { HistoryMonitor } from '../../../node/ops/backup/history/monitor.ts'
 import * as catchUp from '../../../node/ops/backup/restore/bucket-catch-up.ts'
 import { rescues, type Rescue } from '../faults/rescues.ts'
 import { mutate } from './mutations.ts'
@@ -25,7 +26,11 @@ export const rescueMutants: readonly Mutant[] = [
     name: 'output does not wait for the check of the bucket',
     scenario: toScenario(rescues.oldHostsReturn),
     violation: /P28: a replaced cluster has caused/,
-    apply: () => mutate(fence, 'permit', async (permit) => (void permit(), null)),
+    apply: () => {
+      // A node that has just started asks the bucket every second, which would stop it before its output.
+      mutate(HistoryMonitor.prototype, 'start', () => undefined)
+      mutate(fence, 'permit', async (permit) => (void permit(), null))
+    },
   },
   {
     name: 'a cluster that takes over leaves no fencing record',

@@ -42,9 +42,9 @@ export class RejectionMonitor {
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
     if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
     const refusals = transport.refusals()
-    // Ignore the members with old disks while this node is on another machine. This node refuses those
-    // members without stopping them, and must keep serving pages during the hold.
-    const current = others.filter(({ id }) => !(hold.isMoved && hold.staleMembers.includes(id)))
+    // Ignore the members whose disks are old copies. Their handshakes fail through no fault of this node,
+    // which must keep serving pages during the hold.
+    const current = others.filter(({ id }) => !hold.staleMembers.includes(id))
     const first = current.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
     return first === undefined ? null : `no member accepts this node: ${first.message}`
   }

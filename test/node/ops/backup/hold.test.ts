@@ -245,7 +245,7 @@ test('a node on another machine tells its peers nothing that could make them sto
   expect(reverted.isUp).toBe(true)
 })
 
-test('the newest of three snapshots on other machines keeps its carts open', async () => {
+test.for(['the same', 'other'])('the newest snapshot on %s machines serves carts', async (kind) => {
   const cluster = await stockedCluster(3)
   const newest = cluster.host('n1')
   await cluster.runFor(3_000)
@@ -254,7 +254,8 @@ test('the newest of three snapshots on other machines keeps its carts open', asy
   await cluster.runFor(3_000)
   for (const host of cluster.hosts) {
     host.kill()
-    host.machineId = `other ${host.machineId}`
+    host.isRolledBack = host !== newest
+    if (kind === 'other') host.machineId = `other ${host.machineId}`
   }
   for (const boot of boots) boot()
   newest.start()

@@ -128,6 +128,8 @@ test('in a long build, shoppers get uncached results marked as partial, and staf
   })
   put(shop, ...pins)
   const step = await held.promise
+  // A refresh would wait forever for a build that makes no progress.
+  const refresh = vi.spyOn(shop.textIndex, 'refresh').mockImplementation(() => undefined)
   const path = '/api/products?q=pin&nearest=true&facets=true'
   const withTotal = (total: number) => ({ total, facets: { vendor: [{ count: total }] } })
   expect((await get(path)).json).toMatchObject({
@@ -140,6 +142,7 @@ test('in a long build, shoppers get uncached results marked as partial, and staf
   expect((await clerk.get('/admin/search?q=ada')).text).toContain('The search index is being built')
   const exact = get('/api/products?q=pin')
   indexing.mockRestore()
+  refresh.mockRestore()
   defer(step)
   expect((await exact).json).toMatchObject({ total: count })
   expect((await get(path)).json).toMatchObject({ ...withTotal(count), nearest: null })

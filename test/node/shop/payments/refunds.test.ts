@@ -3,7 +3,7 @@
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { countRestocked, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { requestRefund } from '../../../../node/shop/payments/commands.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { restoredCluster } from '../../../fixtures/backups.ts'
@@ -76,6 +76,14 @@ test('requested refunds count against the payment while Stripe is down, and are 
   await shop.settle()
   expect(shop.account.refunds.map(({ amount }) => amount)).toEqual([1_000, 300, 700])
   expect(shop.order).toMatchObject({ status: 'refunded', payment: 'refunded' })
+})
+
+test('a refund that ends an order keeps the units out of stock if its request said so', async () => {
+  const { shop } = await startPaid()
+  await shop.refund('a', { amount: 2_000, restock: false })
+  await shop.settle()
+  expect(shop.order.status).toBe('refunded')
+  expect(countRestocked(shop.order)).toEqual([0])
 })
 
 test('a refund spans several payments, and leaves the part of a transfer due', async () => {

@@ -1,27 +1,22 @@
 /** Waits for the healed cluster to converge, and records the final state of each node. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { BookedDocument } from '../sim/checkers/books.ts'
 import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import { TimeoutError } from './harness/timeout.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'
-import type { Cashier } from './workload/cashier.ts'
 import { sendRequest } from './workload/http.ts'
 import {
   cartSeen,
   orderSeen,
   productSeen,
-  toBookedDocument,
-  toBookedOrder,
-  type BookedOrderDocument,
+  type AdminOrderDocument,
   type CartDocument,
-  type InvoiceDocument,
   type OrderDocument,
   type SessionDocument,
 } from './workload/responses.ts'
 import type { ChaosShopper } from './workload/shopper.ts'
-import { unpaidUnitsMax, type StoreManager } from './workload/store-manager.ts'
+import type { StoreManager } from './workload/store-manager.ts'
 
 /** Ample for anti-entropy, which runs every two seconds, and for deciding pending orders. */
 const settleTimeoutMs = 60_000
@@ -170,46 +165,40 @@ export async function recordEnd(cluster: ChaosCluster, shoppers: readonly ChaosS
     await noteStuck(cluster, () => recordCart(cluster, identity, salesKnownAtMs))
 }
 
-/** Reads all invoices and credit notes of the shop that `host` belongs to. */
-export async function readDocuments(cluster: ChaosCluster, host: Host): Promise<BookedDocument[]> {
-  return (await allPages<InvoiceDocument>(cluster, host, '/api/admin/invoices?')).map(toBookedDocument)
-}
-
 /** Reads all orders that were placed in the shop that `host` belongs to. */
 export async function readPlacedOrders(
   cluster: ChaosCluster,
   host = cluster.hosts[0] as Host,
-): Promise<BookedOrderDocument[]> {
-  const orders = await allPages<BookedOrderDocument>(cluster, host, '/api/admin/orders?')
+): Promise<AdminOrderDocument[]> {
+  const orders = await allPages<AdminOrderDocument>(cluster, host, '/api/admin/orders?')
   return orders.filter(({ number }) => number !== null)
 }
 
-/** Records the placed orders, the stock, the codes and the documents. Call it after `recordEnd`. */
-export async function recordBooks(
-  cluster: ChaosCluster,
-  manager: StoreManager,
-  cashier: Cashier,
-  refundTokens: ReadonlyMap<string, string | undefined>,
-): Promise<void> {
+/**
+ * Counts the units of `sku` that the orders have taken from stock. The clients ship only whole orders and
+ * refund only amounts, so an order keeps all its units unless the order ends before shipping.
+ */
+function countSold(orders: readonly AdminOrderDocument[], sku: string): number {
+  const keepsUnits = ({ status, history }: AdminOrderDocument): boolean =>
+    status === 'placed' || status === 'paid' || history.some((entry) => entry.status === 'shipped')
+  return orders
+    .filter(keepsUnits)
+    .flatMap(({ lines }) => lines.filter((line) => line.sku === sku))
+    .reduce((sum, { quantity }) => sum + quantity, 0)
+}
+
+/** Records how many units of each tracked SKU were supplied, sold and left. Call it after `recordEnd`. */
+export async function recordStock(cluster: ChaosCluster, manager: StoreManager): Promise<void> {
   const { recorder } = cluster
   const host = cluster.hosts[0] as Host
   await noteStuck(cluster, async () => {
     await manager.resolveRestocks()
     const orders = await readPlacedOrders(cluster)
     const levels = await allPages<{ sku: string; quantity: number }>(cluster, host, '/api/admin/stock?')
-    const discounts = await allPages<{ code: string; uses: number }>(cluster, host, '/api/admin/discounts?')
-    const books = {
-      orders: orders.map((order) => toBookedOrder(order, cashier.restocks, refundTokens)),
-      stock: [...manager.supplied].map(([variant, supplied]) => {
-        return { variant, supplied, quantity: levels.find(({ sku }) => sku === variant)?.quantity ?? -1 }
-      }),
-      codes: manager.codes.map((sent) => ({
-        ...sent,
-        uses: discounts.find(({ code }) => code === sent.code)?.uses ?? 0,
-      })),
-      documents: await readDocuments(cluster, host),
-      unpaidUnitsMax,
+    for (const [sku, supplied] of manager.supplied) {
+      const left = levels.find((level) => level.sku === sku)?.quantity ?? -1
+      const sold = countSold(orders, sku)
+      recorder.add({ type: 'final', of: 'stock', sku, supplied, sold, left, atMs: recorder.nowMs() })
     }
-    recorder.add({ type: 'final', of: 'books', books, earlier: cashier.documents, atMs: recorder.nowMs() })
   })
 }

@@ -3,7 +3,6 @@
  * the nodes' states and the final state. It is the checkers' only input.
  */
 
-import type { BookedDocument, Books } from '../sim/checkers/books.ts'
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 import type { ScenarioRecord } from './checkers/scenarios.ts'
 import type { AbilityName } from './harness/abilities.ts'
@@ -26,17 +25,11 @@ export type Kind =
   | 'order.list'
   | 'order.cancel'
   | 'order.status'
-  /** A payment, credit or refund. */
-  | 'order.change'
   /** The way to a provider's page, or back from it. */
   | 'order.pay'
   /** A refund of an order that was paid at a gateway. Its `key` is its reference. */
   | 'order.refund'
-  /** An order or an exchange by staff. */
-  | 'order.create'
-  | 'order.edit'
-  | 'invoice.list'
-  /** A change of rates, stock or codes. */
+  /** A change of rates or stock. */
   | 'store.change'
   | 'guest'
   | 'register'
@@ -49,9 +42,6 @@ export type Kind =
   | 'product.put'
   | 'product.patch'
   | 'product.delete'
-  /** Requests that must be rejected (P9, P10). */
-  | 'intrusion'
-  | 'malformed'
 
 export type Line = { readonly sku: string; readonly quantity: number; readonly unitPrice: number }
 export type CartSeen = {
@@ -288,19 +278,14 @@ type FinalLine =
       readonly record: TimelineRecord
       readonly atMs: number
     }
-  /** `earlier` has the documents that were read during the run. */
+  /** The units of a tracked SKU. */
   | {
       readonly type: 'final'
-      readonly of: 'books'
-      readonly books: Books
-      readonly earlier: readonly BookedDocument[]
-      readonly atMs: number
-    }
-  /** The documents of the shop and of each of its restores. */
-  | {
-      readonly type: 'final'
-      readonly of: 'documents'
-      readonly shops: readonly (readonly BookedDocument[])[]
+      readonly of: 'stock'
+      readonly sku: string
+      readonly supplied: number
+      readonly sold: number
+      readonly left: number
       readonly atMs: number
     }
   | { readonly type: 'final'; readonly of: 'payments'; readonly record: PaymentRecord; readonly atMs: number }

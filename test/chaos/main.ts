@@ -90,7 +90,8 @@ async function run(flags: ReturnType<typeof parseFlags>): Promise<number> {
     seed,
     minutes,
     nodes: parseNumber('nodes', flags.nodes ?? defaults.nodes, 3),
-    shoppers: parseNumber('shoppers', flags.shoppers ?? defaults.shoppers, 1),
+    // Each of the two gateways needs a shopper's order to pay before the faults begin.
+    shoppers: parseNumber('shoppers', flags.shoppers ?? defaults.shoppers, 2),
     isPaced: !flags.unpaced,
     patience: parseNumber('patience', flags.patience, 1),
     only: parseList('only', flags.only, [...faultKinds]),

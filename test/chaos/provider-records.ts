@@ -31,7 +31,7 @@ export type PaymentRecord = {
   readonly refunds: readonly ProviderRefund[]
   /** All have ended. The amount is what each has taken. */
   readonly disputes: readonly ProviderTransfer[]
-  /** The orders that have the hold `disputed`, without exchanges, which inherit it. */
+  /** The orders that have the hold `disputed`. */
   readonly held: readonly string[]
   /** The entries about payments and refunds. */
   readonly entries: readonly LedgerEntry[]

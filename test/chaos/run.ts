@@ -3,12 +3,11 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { VariantId } from '../../node/util/ids.ts'
 import type { Requirement } from '../harness/requirements.ts'
 import { seededRandom } from '../sim/machines/random.ts'
 import { checkHistory } from './checkers/all.ts'
 import type { Violation } from './checkers/violation.ts'
-import { noteStuck, recordBooks, recordEnd } from './final.ts'
+import { noteStuck, recordEnd, recordStock } from './final.ts'
 import {
   abilityNames,
   describeMissingAbilities,
@@ -29,14 +28,10 @@ import { renderMarkdown, summarize, type Summary } from './summary.ts'
 import { renderVerdicts } from './verdicts.ts'
 import { Administrator } from './workload/administrator.ts'
 import { Buyers, staple } from './workload/buyers.ts'
-import { Cashier } from './workload/cashier.ts'
 import { ChaosCatalog } from './workload/catalog.ts'
-import { Clerk } from './workload/clerk.ts'
 import { Client } from './workload/client.ts'
 import { EventConsumers } from './workload/event-consumers.ts'
-import { Hoarder, hoarded } from './workload/hoarder.ts'
 import { ImageUploader } from './workload/images.ts'
-import { intrude } from './workload/intruder.ts'
 import { Mailboxes } from './workload/mailboxes.ts'
 import { Pace } from './workload/pace.ts'
 import { Payer } from './workload/payer.ts'
@@ -89,12 +84,9 @@ class Run {
   readonly #programs: EventConsumers
   readonly #images: ImageUploader
   readonly #manager: StoreManager
-  readonly #cashier: Cashier
-  readonly #clerk: Clerk
   readonly #providers: ChaosProviders
   readonly #payer: Payer
   readonly #mailboxes: Mailboxes
-  readonly #hoarder: Hoarder
   readonly #buyers: Buyers
   #isOver = false
 
@@ -106,17 +98,11 @@ class Run {
     this.#programs = new EventConsumers(cluster, this.#random.fork('programs'))
     this.#images = new ImageUploader(cluster, this.#random.fork('images'))
     this.#manager = new StoreManager(this.#staff('manager'))
-    this.#cashier = new Cashier(this.#staff('cashier'))
-    this.#clerk = new Clerk(this.#staff('clerk'), () => ({
-      variants: this.#wares.steady.map((handle) => this.#wares.toSku(handle) as VariantId),
-      codes: this.#manager.codes.map(({ code }) => code),
-    }))
     this.#providers = new ChaosProviders(cluster, this.#random.fork('providers'))
     this.#payer = new Payer(this.#staff('payer'), this.#providers)
     this.#mailboxes = new Mailboxes(cluster)
     const createGuest = (name: string, ip: string): ChaosShopper =>
       this.#createShopper(name, { hasAccount: false, ip })
-    this.#hoarder = new Hoarder(createGuest)
     this.#buyers = new Buyers(cluster, this.#client('auditor'), createGuest)
   }
 
@@ -155,9 +141,8 @@ class Run {
     const random = this.#random.fork(name)
     const wares = this.#wares
     const isOver = this.#over
-    const { codes } = this.#manager
     const { patience } = this.#options
-    return new ChaosShopper({ name, client, random, wares, codes, patience, isOver, ...traits })
+    return new ChaosShopper({ name, client, random, wares, patience, isOver, ...traits })
   }
 
   async perform(): Promise<void> {
@@ -167,7 +152,7 @@ class Run {
     await this.#cluster.begin(nodes, environment)
     print('Opening the shop: products, stock, and the first orders and payments')
     const administrators = this.#administrators()
-    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting, hoarded.handle, staple.handle])
+    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting, staple.handle])
       await administrators[0]?.put(handle)
     await this.#manager.open(
       this.#wares.steady.slice(0, trackedCount).map((handle) => this.#wares.toSku(handle)),
@@ -177,9 +162,7 @@ class Run {
     for (let index = 0; index < shoppers; index += 1)
       this.#shoppers.push(this.#createShopper(`s${index + 1}`, { hasAccount: index % 3 === 0 }))
     await Promise.all(this.#shoppers.slice(0, earlyShoppersCount).map((shopper) => shopper.open()))
-    await this.#hoarder.open()
     await this.#payer.open()
-    await this.#clerk.open(hoarded.sku)
     print('Injecting faults while shoppers order')
     const scene = new Scene({
       cluster: this.#cluster,
@@ -194,11 +177,11 @@ class Run {
     } finally {
       this.#isOver = true
     }
-    print('Comparing the orders, carts and payments on all nodes')
+    print('Comparing the orders, carts, stock and payments on all nodes')
     this.#mailboxes.heal()
     await this.#providers.settle()
     await recordEnd(this.#cluster, this.#shoppers)
-    await recordBooks(this.#cluster, this.#manager, this.#cashier, this.#providers.listRefundTokens())
+    await recordStock(this.#cluster, this.#manager)
     print('Waiting for the last e-mails and webhooks')
     await this.#mailboxes.record()
     await this.#providers.record()
@@ -222,28 +205,13 @@ class Run {
 
   /** Runs the clients and the nemesis. The first failure stops them all. */
   async #work(administrators: readonly Administrator[], nemesis: Nemesis): Promise<void> {
-    const random = this.#random.fork('intruder')
-    const { adminToken } = this.#cluster
-    const { patience, minutes, only } = this.#options
-    const token = (): string | null => this.#shoppers.find((shopper) => shopper.token !== null)?.token ?? null
-    const intruder = {
-      client: this.#client('intruder'),
-      random,
-      adminToken,
-      patience,
-      isOver: this.#over,
-      token,
-    }
+    const { minutes, only } = this.#options
     const works = [
       ...this.#shoppers.map((shopper) => shopper.shop()),
       ...administrators.map((administrator) => administrator.work()),
-      this.#hoarder.work(this.#pace, this.#over),
       this.#manager.work(),
-      this.#cashier.work(),
-      this.#clerk.work(),
       this.#payer.work(),
       this.#providers.work(this.#over),
-      intrude(intruder),
       observe(this.#cluster, this.#pace, this.#over),
       this.#programs.work(this.#pace, this.#over),
       this.#images.work(this.#pace, this.#over),

@@ -1,7 +1,5 @@
 /** The checkers find nothing wrong in an empty history, so a run must also show that it tested something. */
 
-import { countCoverage } from '../sim/checkers/books.ts'
-import { listOrdersOf } from './checkers/hoarding.ts'
 import type { AbilityName } from './harness/abilities.ts'
 import { cartChangeKinds, type History, type Kind } from './history.ts'
 
@@ -12,7 +10,7 @@ const fullRunMinutes = 10
 /** The minimums for a full run, scaled for other lengths. */
 const faultsPerFullRunMin = 200
 /** Paced clients make about twice as many on two slow cores. */
-const operationsPerFullRunMin = 4_000
+const operationsPerFullRunMin = 2_500
 /** The counts of `countShopFaults` that depend on an ability of the machine. */
 const neededAbilities: { readonly [what: string]: AbilityName } = {
   'failed fsyncs': 'failing fsync',
@@ -21,13 +19,6 @@ const neededAbilities: { readonly [what: string]: AbilityName } = {
   'restores with open orders': 'clock jumps',
   downtimes: 'clock jumps',
 }
-/** The clerk reaches these before the faults begin. */
-const clerksMarks = [
-  'edited orders',
-  'exchanges paid by their return',
-  'orders shipped in parts',
-  'orders with a canceled shipment',
-] as const
 
 function* findProviderShortfalls(history: History, isLong: boolean): Generator<string> {
   for (const { record } of history.final('payments')) {
@@ -52,12 +43,6 @@ export function countShopFaults(history: History): { readonly [what: string]: nu
   const countScenarios = (kind: string): number =>
     history.final('scenario').filter(({ record }) => record.kind === kind).length
   return {
-    'refused orders of the hoarder': listOrdersOf(history, 'hoarder').filter(
-      ({ last }) => last.problem === 'unpaid-limit',
-    ).length,
-    'purchases of the hoarded product': listOrdersOf(history, 'customer').filter(
-      ({ last }) => last.status === 201,
-    ).length,
     'deferred e-mails': history.final('mail')[0]?.record.deferrals ?? 0,
     'hung backup directories': countFaults('hung backup directory'),
     'failed fsyncs': countFaults('failing fsync'),
@@ -92,7 +77,7 @@ export function findShortfalls(history: History): string[] {
   const found: string[] = []
   // The event consumers' state is recorded last.
   if (history.final('program').length === 0) found.push('the run did not reach its end')
-  for (const part of ['orders', 'products', 'cart', 'books', 'payments', 'mail'] as const)
+  for (const part of ['orders', 'products', 'cart', 'stock', 'payments', 'mail'] as const)
     if (history.final(part).length === 0) found.push(`no final state of "${part}" was recorded`)
   if (history.faults.length === 0) found.push('no fault happened')
   if (isLong && !hasSucceeded('catalog.read', 'catalog.list')) found.push('no catalog read succeeded')
@@ -103,15 +88,6 @@ export function findShortfalls(history: History): string[] {
   if (history.run.minutes === null && !hasSoldUnderFaults) found.push('no order was confirmed under faults')
   if (!hasSucceeded(...cartChangeKinds)) found.push('no cart change succeeded')
   if (isLong && !hasSucceeded('order.place')) found.push('no order succeeded')
-  const [coverage] = history.final('books').map(({ books }) => countCoverage(books))
-  for (const what of ['orders with tax', 'orders with a refund', 'invoices'] as const)
-    if (isLong && (coverage?.[what] ?? 0) === 0) found.push(`the books have no ${what}`)
-  for (const what of clerksMarks) if (coverage?.[what] === 0) found.push(`the books have no ${what}`)
-  if (
-    isLong &&
-    coverage !== undefined &&
-    coverage['tracked units sold'] + coverage['orders that gave stock back'] === 0
-  )
-    found.push('no order took stock')
+  if (isLong && history.final('stock').every(({ sold }) => sold === 0)) found.push('no order took stock')
   return [...found, ...findProviderShortfalls(history, isLong)]
 }

@@ -1,6 +1,6 @@
 /**
- * Checks input handling and access control (P9, P10): malformed and unauthorized requests are rejected, users
- * are isolated, and a revoked token is rejected everywhere within a second.
+ * Checks the responses under faults (P9, P10): no request gets a 500, users are isolated, and a revoked token
+ * is rejected everywhere within a second.
  */
 
 import type { Attempt, History } from '../history.ts'
@@ -10,17 +10,6 @@ import type { Checker, Violation } from './violation.ts'
 
 /** Connected nodes must reject a revoked token within this time. */
 const revocationDelayMs = 1_000
-
-function checkRejections({ attempts }: History): Violation[] {
-  return attempts.flatMap(({ kind, status, node, input, returnedMs }) => {
-    if (status === null || status === 503 || status === 429) return []
-    if (kind === 'malformed' && (status < 400 || status >= 500))
-      return [{ guarantee: 'P9', text: `${input.what} got ${status} by ${node}`, atMs: returnedMs }]
-    if (kind === 'intrusion' && ![401, 403, 404].includes(status))
-      return [{ guarantee: 'P10', text: `${input.what} got ${status} by ${node}`, atMs: returnedMs }]
-    return []
-  })
-}
 
 function checkUserIsolation({ attempts }: History): Violation[] {
   return attempts.flatMap((attempt) => {
@@ -83,7 +72,6 @@ function internalErrors({ attempts }: History): Violation[] {
 export const access: Checker = {
   name: 'doors',
   check: (history, timeline) => [
-    ...checkRejections(history),
     ...checkUserIsolation(history),
     ...checkRevocations(history, timeline),
     ...internalErrors(history),

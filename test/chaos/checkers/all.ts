@@ -2,11 +2,9 @@ import type { History } from '../history.ts'
 import { Timeline } from '../timeline.ts'
 import { access } from './access.ts'
 import { availability } from './availability.ts'
-import { books } from './books.ts'
 import { carts } from './carts.ts'
 import { catalog } from './catalog.ts'
 import { eventConsumers } from './event-consumers.ts'
-import { hoarding } from './hoarding.ts'
 import { images } from './images.ts'
 import { mail } from './mail.ts'
 import { nodes } from './nodes.ts'
@@ -14,7 +12,7 @@ import { orders } from './orders.ts'
 import { payments } from './payments.ts'
 import { sales } from './sales.ts'
 import { scenarios } from './scenarios.ts'
-import { staffOrders } from './staff-orders.ts'
+import { stock } from './stock.ts'
 import { timelines } from './timelines.ts'
 import type { Checker, Violation } from './violation.ts'
 
@@ -23,9 +21,7 @@ const checkers: readonly Checker[] = [
   catalog,
   orders,
   sales,
-  staffOrders,
-  books,
-  hoarding,
+  stock,
   payments,
   mail,
   carts,

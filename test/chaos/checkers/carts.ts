@@ -15,7 +15,6 @@ import {
 } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 import { finalOrders, getOrder, wasPlaced } from './orders.ts'
-import { listStaffOrders } from './staff-orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /**
@@ -293,8 +292,6 @@ class Replay {
 
 function check(history: History, timeline: Timeline): Violation[] {
   const stored = finalOrders(history)
-  // An exchange belongs to a shopper, but takes nothing from a cart.
-  for (const id of listStaffOrders(history)) stored.delete(id)
   // A change with a single replica may be lost with its disk.
   const losses = history.nodes.filter(({ condition }) => condition === 'wiped' || condition === 'removed')
   const ends = new Map(history.final('cart').map((line) => [line.process, line]))

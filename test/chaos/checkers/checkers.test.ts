@@ -9,7 +9,6 @@ import { findShortfalls } from '../shortfalls.ts'
 import { Timeline } from '../timeline.ts'
 import { checkHistory } from './all.ts'
 import { lateOrders } from './availability.ts'
-import { bookCorruptions } from './book-corruptions.ts'
 import { carts } from './carts.ts'
 import { PerfectShop } from './good-history.ts'
 import {
@@ -26,7 +25,6 @@ const badSeeds = 15
 
 const everything = [
   ...orderCorruptions,
-  ...bookCorruptions,
   ...cartCorruptions,
   ...catalogCorruptions,
   ...nodeCorruptions,
@@ -93,16 +91,14 @@ test('an empty run has no violations, but still does not pass', () => {
     'no final state of "orders" was recorded',
     'no final state of "products" was recorded',
     'no final state of "cart" was recorded',
-    'no final state of "books" was recorded',
+    'no final state of "stock" was recorded',
     'no final state of "payments" was recorded',
     'no final state of "mail" was recorded',
     'no fault happened',
     'no catalog read succeeded',
     'no cart change succeeded',
     'no order succeeded',
-    'the books have no orders with tax',
-    'the books have no orders with a refund',
-    'the books have no invoices',
+    'no order took stock',
   ])
 })
 

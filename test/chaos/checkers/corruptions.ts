@@ -39,6 +39,7 @@ export const isAttempt =
     line.type === 'attempt' && test(line)
 
 export type FinalOrders = Extract<HistoryLine, { type: 'final'; of: 'orders' }>
+export type FinalStock = Extract<HistoryLine, { type: 'final'; of: 'stock' }>
 export type FinalCart = Extract<HistoryLine, { type: 'final'; of: 'cart' }>
 export type FinalReplicas = Extract<HistoryLine, { type: 'final'; of: 'replicas' }>
 export type FinalProducts = Extract<HistoryLine, { type: 'final'; of: 'products' }>

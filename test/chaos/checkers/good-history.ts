@@ -18,7 +18,6 @@ import type {
   ProductSeen,
   View,
 } from '../history.ts'
-import { goodBooks } from './good-books.ts'
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const skus = ['A', 'B', 'C']
@@ -304,9 +303,7 @@ export class PerfectShop {
       this.lines.push({ ...final, of: 'orders', node, orders: stored })
       this.lines.push({ ...final, of: 'products', node, products: [...this.#products.values()] })
     }
-    const { documents } = goodBooks
-    this.lines.push({ ...final, of: 'books', books: goodBooks, earlier: documents.slice(0, 1) })
-    this.lines.push({ ...final, of: 'documents', shops: [documents, documents] })
+    this.lines.push({ ...final, of: 'stock', sku: 'A', supplied: 6, sold: 5, left: 1 })
     const received = stored.map(({ id, status }, index) => ({ id: index + 1, order: id, status }))
     for (const consumer of ['reader', 'webhook'] as const)
       this.lines.push({ ...final, of: 'program', program: consumer, received })

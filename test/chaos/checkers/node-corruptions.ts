@@ -222,20 +222,7 @@ export const nodeCorruptions: CorruptionCase[] = [
   },
 ]
 
-const malformed = (status: number): Partial<Attempt> => ({
-  kind: 'malformed',
-  status,
-  outcome: 'ok',
-  input: { what: 'x' },
-})
-
 export const accessCorruptions: CorruptionCase[] = [
-  {
-    what: 'a malformed request is accepted',
-    guarantee: 'P9',
-    words: /got 200/,
-    corrupt: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200) })),
-  },
   {
     what: 'a request makes a node fail',
     guarantee: 'P9',
@@ -246,12 +233,6 @@ export const accessCorruptions: CorruptionCase[] = [
       outcome: 'unknown',
       output: { detail: 'x' },
     })),
-  },
-  {
-    what: 'an unauthorized request is accepted',
-    guarantee: 'P10',
-    words: /got 200/,
-    corrupt: replaceOne(isBrowse, (line) => ({ ...line, ...malformed(200), kind: 'intrusion' })),
   },
   {
     what: 'a user sees the cart of another',

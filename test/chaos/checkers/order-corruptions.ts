@@ -1,4 +1,4 @@
-/** Corruptions of a history that each violate one guarantee about orders or carts. */
+/** Corruptions of a history that each violate one guarantee about orders, stock or carts. */
 
 import type { Attempt } from '../history.ts'
 import {
@@ -16,6 +16,7 @@ import {
   type FinalCart,
   type FinalOrders,
   type FinalReplicas,
+  type FinalStock,
   type Corruption,
 } from './corruptions.ts'
 
@@ -158,6 +159,43 @@ export const orderCorruptions: CorruptionCase[] = [
       }
       return places.length > 0
     },
+  },
+  {
+    what: 'an order costs more than the shopper saw',
+    guarantee: 'P7',
+    words: /costs \d+; the shopper saw/,
+    corrupt: (lines) => {
+      const key = lines.find(isAttempt(isPlaced))?.input.key
+      for (const [index, line] of lines.entries())
+        if (line.type === 'attempt' && line.input.key === key)
+          lines[index] = { ...line, input: { ...line.input, total: 1 } }
+      return key !== undefined
+    },
+  },
+  {
+    what: 'an order is placed after its only attempt got out-of-stock',
+    guarantee: 'P17',
+    words: /was refused \(out-of-stock\), and is placed/,
+    corrupt: (lines, random) => {
+      const countAttempts = (key: string | undefined): number =>
+        lines.filter(isAttempt(({ input }) => input.key === key)).length
+      return replaceOne(
+        isAttempt((attempt) => isPlaced(attempt) && countAttempts(attempt.input.key) === 1),
+        (line) => ({ ...line, outcome: 'fail', status: 409, problem: 'out-of-stock', output: {} }),
+      )(lines, random)
+    },
+  },
+  {
+    what: 'a unit vanishes',
+    guarantee: 'P17',
+    words: /0 in stock and 5 sold, but 6 were supplied/,
+    corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, left: 0 })),
+  },
+  {
+    what: 'a variant is oversold',
+    guarantee: 'P17',
+    words: /oversold/,
+    corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, sold: 7, left: -1 })),
   },
 ]
 

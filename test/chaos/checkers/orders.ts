@@ -7,7 +7,6 @@
 import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
-import { listStaffOrders } from './staff-orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Returns whether the order was ever placed, whatever its current status. */
@@ -150,7 +149,7 @@ class OrderCheck {
   }
 
   #checkUnrequested(placing: readonly Operation[]): void {
-    const input = new Set([...placing.map(getOrder), ...listStaffOrders(this.#history)])
+    const input = new Set(placing.map(getOrder))
     for (const { id, number } of this.#stored.values())
       if (!input.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)
   }
@@ -175,22 +174,11 @@ class OrderCheck {
     }
   }
 
-  /** Returns whether an order was shipped, and the cashier then canceled one of its shipments. */
-  #wasReopened(id: string | undefined): boolean {
-    const order = this.#history.final('books')[0]?.books.orders.find((one) => one.id === id)
-    const steps = order?.history.map(({ status }) => status) ?? []
-    return steps.includes('shipped') && steps.lastIndexOf('shipment-cancelled') > steps.indexOf('shipped')
-  }
-
   #checkShipped(): void {
     for (const { kind, outcome, input, returnedMs } of this.#history.operations) {
       if (kind !== 'order.status' || outcome !== 'ok') continue
       const stored = this.#stored.get(input.order ?? '')
-      if (
-        stored?.status !== input.status &&
-        stored?.status !== 'refunded' &&
-        !(input.status === 'shipped' && this.#wasReopened(input.order))
-      )
+      if (stored?.status !== input.status && stored?.status !== 'refunded')
         this.#violation(
           'P2',
           `order ${input.order} became ${input.status}, and is ${stored?.status}`,

@@ -15,7 +15,7 @@ import {
   type TimelineProbe,
 } from '../../sim/checkers/timelines.ts'
 import type { ScenarioRecord } from '../checkers/scenarios.ts'
-import { noteStuck, readDocuments, readPlacedOrders } from '../final.ts'
+import { noteStuck, readPlacedOrders } from '../final.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { findEntry, type Host } from '../harness/host.ts'
 import { sendRequest } from '../workload/http.ts'
@@ -69,17 +69,12 @@ async function restoreAndStart(host: Host, file: string): Promise<void> {
   await host.ready()
 }
 
-/** Places an invoiced order in each shop, and records their feeds and documents. */
+/** Places an order in each shop, and records their feeds. */
 async function recordShops(cluster: ChaosCluster, hosts: readonly Host[]): Promise<void> {
   const { adminToken, recorder } = cluster
-  for (const host of hosts) {
-    const shop = new ShopClient(cluster, host)
-    await shop.send(`orders/${(await shop.order()).id}/invoice`, { method: 'POST' })
-  }
+  for (const host of hosts) await new ShopClient(cluster, host).order()
   const record = await recordTimelines(hosts.map((host) => probeHost(host, adminToken)))
   recorder.add({ type: 'final', of: 'timelines', record, atMs: recorder.nowMs() })
-  const shops = await Promise.all(hosts.map((host) => readDocuments(cluster, host)))
-  recorder.add({ type: 'final', of: 'documents', shops, atMs: recorder.nowMs() })
 }
 
 /**

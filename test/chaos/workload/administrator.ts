@@ -7,7 +7,6 @@ import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, Kind } from '../history.ts'
 import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationResult } from './client.ts'
-import { omitHoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import type { OrderDocument, BodyKind } from './responses.ts'
 
@@ -117,7 +116,7 @@ export class Administrator {
     const { random } = this.#options
     const path = `/api/admin/orders?status=placed&limit=${ordersListed}`
     const { response } = await this.#send('order.list', 'GET', path, {}, 'orders')
-    const items = omitHoarded((response.json as { items?: OrderDocument[] } | null)?.items)
+    const items = (response.json as { items?: OrderDocument[] } | null)?.items ?? []
     if (items.length === 0) return
     const order = random.pick(items).id
     const status = random.pick(['shipped', 'cancelled'])

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../harness/cluster.ts'
 import type { Kind, RecordedRequest } from '../history.ts'
 import type { OperationResult } from './client.ts'
-import { omitHoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { chaosGateways, type ChaosProviders } from './providers.ts'
 import { toMoney, type OrderDocument } from './responses.ts'
@@ -70,7 +69,7 @@ export class Payer {
     const { random, cluster } = this.#options
     const staff = { token: cluster.adminToken }
     const list = await this.#send('order.list', '/api/admin/orders?status=placed&limit=10', staff)
-    const orders = omitHoarded((list.response.json as { items?: OrderDocument[] } | null)?.items)
+    const orders = (list.response.json as { items?: OrderDocument[] } | null)?.items ?? []
     if (orders.length === 0) return 'no order is unpaid'
     const { id } = random.pick(orders)
     const { response } = await this.#send('order.read', `/api/admin/orders/${id}`, staff)

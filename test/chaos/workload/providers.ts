@@ -149,40 +149,29 @@ export class ChaosProviders {
     return [...atStripe, ...atPayPal]
   }
 
-  /** Returns all refunds, each with the token of the shop's request. */
-  listRefunds(): (ProviderRefund & { readonly token: string | undefined })[] {
+  /** Returns all refunds at both providers. */
+  listRefunds(): ProviderRefund[] {
     const orders = new Map(this.listPayments().map(({ id, order }) => [id, order]))
-    const atStripe = this.#stripe.account.refunds.map(
-      ({ id, amount, status, metadata, payment_intent: payment }) => {
-        const order = orders.get(payment) ?? ''
-        const token = metadata?.['souk_request']
-        return { gateway: 'stripe', id, amount, status: status ?? '', order, token }
-      },
-    )
+    const atStripe = this.#stripe.account.refunds.map(({ id, amount, status, payment_intent: payment }) => {
+      const order = orders.get(payment) ?? ''
+      return { gateway: 'stripe', id, amount, status: status ?? '', order }
+    })
     const atPayPal = this.#paypal.account.listPaid().flatMap(({ capture, refunds }) =>
       refunds.map(({ id, amount, status: name, custom_id: mark }) => {
         const order = orders.get(capture.id) ?? ''
         const isAgreed = mark === capture.custom_id
-        const token = isAgreed ? undefined : mark.split('.')[2]
         const status = name === 'COMPLETED' ? 'succeeded' : name.toLowerCase()
-        return { gateway: 'paypal', id, amount: toCents(amount), status, order, token, isAgreed }
+        return { gateway: 'paypal', id, amount: toCents(amount), status, order, isAgreed }
       }),
     )
     return [...atStripe, ...atPayPal]
   }
 
-  /** Returns the token of each refund that the shop requested, by the refund's id. */
-  listRefundTokens(): Map<string, string | undefined> {
-    return new Map(this.listRefunds().map(({ id, token }) => [id, token]))
-  }
-
   async #read(): Promise<PaymentRecord> {
     const orders = await readPlacedOrders(this.#cluster)
     const entries = orders.flatMap(({ id: order, history }) =>
-      history.flatMap(({ status, by, reference = '', amount, exchange, isChargeback }) =>
-        amount === undefined || exchange !== undefined
-          ? []
-          : [{ order, status, by, reference, amount: amount.amount, isChargeback }],
+      history.flatMap(({ status, by, reference = '', amount, isChargeback }) =>
+        amount === undefined ? [] : [{ order, status, by, reference, amount: amount.amount, isChargeback }],
       ),
     )
     const deliveries = this.#servers.flatMap((server) => server.deliveries)
@@ -191,7 +180,7 @@ export class ChaosProviders {
       payments: this.listPayments(),
       refunds: this.listRefunds(),
       disputes: this.#disputes.list(this.listPayments()),
-      held: orders.filter((one) => one.holds?.includes('disputed') && !one.exchangeFor).map(({ id }) => id),
+      held: orders.filter((one) => one.holds?.includes('disputed')).map(({ id }) => id),
       entries,
       webhooks: { ...this.#faults, accepted: count(200), crashed: count(500) },
     }

@@ -39,8 +39,6 @@ export type ChaosShopperOptions = {
   readonly client: Client
   readonly random: SeededRandom
   readonly wares: ChaosCatalog
-  /** The discount codes so far, oldest first. */
-  readonly codes: readonly { readonly code: string }[]
   readonly hasAccount: boolean
   /** The shopper's own IP address. Those without one share that of the test process. */
   readonly ip?: string
@@ -92,13 +90,7 @@ export class ChaosShopper {
   }
 
   get #address(): string {
-    // The checkers tell the clients apart by the domain.
-    const { name, ip } = this.#options
-    return `${this.process.replace('/', '.')}@${ip === undefined ? 'chaos' : name}.test`
-  }
-
-  get token(): string | null {
-    return this.#token
+    return `${this.process.replace('/', '.')}@chaos.test`
   }
 
   /** Returns all identities that still have a session. */
@@ -115,13 +107,6 @@ export class ChaosShopper {
       await this.#order()
       return this.#orders.some(({ id }) => id !== null) ? null : 'no order was accepted'
     })
-  }
-
-  /** Orders one line under a new identity, and does not pay. */
-  async buyAsNewGuest(sku: string, quantity: number): Promise<void> {
-    this.#forget()
-    await this.addToCart(sku, quantity)
-    await this.checkOut()
   }
 
   /** Adds a line to the cart, as a new guest if there is no session. */
@@ -259,13 +244,12 @@ export class ChaosShopper {
 
   /** Places an order, sometimes with a stale cart hash or with the wildcard. */
   async #order(): Promise<void> {
-    const { random, codes } = this.#options
+    const { random } = this.#options
     const seen = random.chance(0.8) ? await this.#view() : this.#lastCart
     if (seen === null || (seen.items.length === 0 && random.chance(0.9))) return
     const choices = {
       contact: { email: this.#address, ...(random.chance(0.7) ? { country: random.pick(countries) } : {}) },
       ...(random.chance(0.3) ? { shippingMethod: random.pick(['Standard', 'Express']) } : {}),
-      ...(random.chance(0.4) ? { discountCode: random.pick(codes.slice(-2)).code } : {}),
     }
     const { hash, total } = await this.#quote(seen, choices)
     const ordered: Ordered = {

@@ -1,22 +1,16 @@
-/** An admin client that changes shipping and tax, keeps some variants scarce, and creates limited codes. */
+/** An admin client that changes shipping and tax, and keeps some variants scarce. */
 
-import { drawCheckoutSettings, drawDiscountValue } from '../../sim/clients/checkout-settings.ts'
+import { drawCheckoutSettings } from '../../sim/clients/checkout-settings.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Outcome } from '../history.ts'
 import type { Client } from './client.ts'
-import { hoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { toMoney } from './responses.ts'
 
 const thinkMinMs = 500
 const thinkMaxMs = 2_500
 const timeoutMs = 3_000
-/**
- * The hoarder reaches this limit (P23). So do the shoppers together, who have one IP address and leave many
- * orders unpaid.
- */
-export const unpaidUnitsMax = 20
 
 /** What an admin client needs. */
 export type StaffOptions = {
@@ -31,8 +25,6 @@ type Change = { readonly path: string; readonly request: Request }
 export class StoreManager {
   /** The units that were put into the stock of each tracked SKU. */
   readonly supplied = new Map<string, number>()
-  /** Every code that was submitted, oldest first. */
-  readonly codes: { readonly code: string; readonly usesMax: number }[] = []
   readonly #options: StaffOptions
   /** The restocks whose outcome is unknown. */
   readonly #unknown: Change[] = []
@@ -42,29 +34,23 @@ export class StoreManager {
     this.#options = options
   }
 
-  /**
-   * Configures the checkout, tracks `skus` and the hoarded product, and creates a code. Call it before the
-   * faults begin.
-   */
+  /** Configures the checkout, and tracks `skus`. Call it before the faults begin. */
   async open(skus: readonly string[]): Promise<void> {
     const { cluster, random } = this.#options
-    const levels = [...skus, hoarded.sku].map((sku) => {
-      const quantity = sku === hoarded.sku ? hoarded.quantity : 2 + random.below(6)
+    const levels = skus.map((sku) => {
+      const quantity = 2 + random.below(6)
       this.supplied.set(sku, quantity)
       const json = { quantity, expectedQuantity: '*' }
       return { path: `/api/admin/stock/${sku}`, request: { method: 'PATCH', key: `track-${sku}`, json } }
     })
-    for (const { path, request } of [...levels, this.#drawSettings(), this.#drawCode()])
-      await cluster.administer(path, request)
+    for (const { path, request } of [...levels, this.#drawSettings()]) await cluster.administer(path, request)
   }
 
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
       await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
-      const draw = random.next()
-      if (draw < 0.3) await this.#send(this.#drawSettings())
-      else if (draw < 0.45) await this.#send(this.#drawCode())
+      if (random.chance(0.3)) await this.#send(this.#drawSettings())
       else await this.#restock(random.pick([...this.supplied.keys()]), 1 + random.below(4))
     }
   }
@@ -85,18 +71,8 @@ export class StoreManager {
         freeFrom: freeFrom === null ? null : toMoney(freeFrom),
       }
     })
-    const json = { ...settings, shippingRates, unpaidUnitsMax }
+    const json = { ...settings, shippingRates }
     return { path: '/api/admin/checkout-settings', request: { method: 'PUT', json } }
-  }
-
-  #drawCode(): Change {
-    const { random } = this.#options
-    const code = `CODE-${this.codes.length + 1}`
-    const usesMax = 1 + random.below(3)
-    this.codes.push({ code, usesMax })
-    const drawn = drawDiscountValue(random)
-    const value = drawn.type === 'amount' ? { ...drawn, amount: toMoney(drawn.amount) } : drawn
-    return { path: `/api/admin/discounts/${code}`, request: { method: 'PUT', json: { value, usesMax } } }
   }
 
   async #restock(sku: string, delta: number): Promise<void> {

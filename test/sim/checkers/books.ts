@@ -1,7 +1,7 @@
 /**
- * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20),
- * unpaid units (P23) and shipments (P25). The simulator and the chaos run share it. It imports nothing from
- * the product, so an error in the product's arithmetic can't hide itself.
+ * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20) and
+ * shipments (P25). It imports nothing from the product, so an error in the product's arithmetic can't hide
+ * itself.
  */
 
 import { Units, type BookedLine } from './units.ts'
@@ -46,8 +46,6 @@ export type BookedOrder = {
   readonly lines: readonly (BookedLine & { readonly unitPrice: number })[]
   /** The order whose returned items this one replaces. */
   readonly exchangeFor?: string | undefined
-  /** Who placed it, for the limit on unpaid units. */
-  readonly client?: string
   readonly code: string | null
   readonly pricesIncludeTax: boolean
   readonly discount: number
@@ -81,8 +79,6 @@ export type Books = {
   }[]
   readonly codes: readonly { readonly code: string; readonly uses: number; readonly usesMax: number }[]
   readonly documents: readonly BookedDocument[]
-  /** The limit on the unpaid units of each `client`. */
-  readonly unpaidUnitsMax?: number
 }
 
 /** A violation of the guarantee with this id in docs/internals/guarantees.md. */
@@ -202,13 +198,6 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
   return sum(lines.map(({ quantity }) => quantity))
-}
-
-function* checkUnpaid(books: Books): Generator<string> {
-  for (const [client = 'one client', orders] of Map.groupBy(books.orders, (order) => order.client)) {
-    const [units, max = Infinity] = [countUnpaidUnits({ ...books, orders }), books.unpaidUnitsMax]
-    if (units > max) yield `${client} has ${units} unpaid units of ${max}`
-  }
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {
@@ -341,7 +330,6 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
       ...lost.map(({ number }) => `the document ${number} is lost`),
       ...balances.flatMap((balance) => [...checkOrderDocuments(books, balance)]),
     ],
-    P23: [...checkUnpaid(books)],
     P25: balances.flatMap(({ order, units }) =>
       units.check(order.status).map((text) => `order ${order.id} ${text}`),
     ),

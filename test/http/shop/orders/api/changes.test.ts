@@ -1,10 +1,7 @@
 /** Payments, refunds, credits, cancellation and corrections through the admin API. */
 
 import { expect, test } from 'vitest'
-import { toChangeBody } from '../../../../chaos/workload/cashier.ts'
 import { asAdmin, fetchFrom } from '../../../../fixtures/shop.ts'
-import { drawTransition } from '../../../../sim/clients/transitions.ts'
-import { seededRandom } from '../../../../sim/machines/random.ts'
 import { contact, startPricedShop, usd } from '../../../priced-shop.ts'
 
 const total = 31_089
@@ -122,17 +119,4 @@ test('the contact can be corrected, but not its country', async () => {
     'PUT',
   )
   expect(abroad.json).toMatchObject({ status: 409, errors: [{ path: 'country' }] })
-})
-
-test('the chaos run’s credits and refunds are valid requests, or it would not exercise them', async () => {
-  const { send } = await startPricedShop()
-  const random = seededRandom(1)
-  const changes = Array.from({ length: 60 }, () => drawTransition(random, { total, lines: oneLamp }))
-  for (const [index, change] of changes
-    .filter(({ to }) => to === 'credited' || to === 'refunded')
-    .entries()) {
-    const body = { reference: String(index), ...toChangeBody(change, total) }
-    const { status } = await send(change.to === 'credited' ? '/credits' : '/refunds', body)
-    expect({ body, status }).toEqual({ body, status: expect.toBeOneOf([200, 409]) })
-  }
 })

@@ -1,9 +1,12 @@
-/** Correct books, worked out by hand. */
+// @module-tag gate
 
-import type { BookedDocument, BookedOrder, BookedTax, Books } from '../../sim/checkers/books.ts'
+/** Corrupts books that were worked out by hand, to show that the checks without a mutant can fail too. */
+
+import { expect, test } from 'vitest'
+import { checkBooks, type BookedDocument, type BookedOrder, type BookedTax, type Books } from './books.ts'
 
 /** Returns the taxes of an amount at 19%. */
-export const at19 = (net: number, tax: number): BookedTax[] => [{ rate: '19', net, tax }]
+const at19 = (net: number, tax: number): BookedTax[] => [{ rate: '19', net, tax }]
 
 /** Three units at 10.00, less 3.00 for a code, plus 5.00 for shipping and 19% tax. */
 function createOrder(id: string, status: string, history: BookedOrder['history']): BookedOrder {
@@ -19,7 +22,7 @@ function createOrder(id: string, status: string, history: BookedOrder['history']
 }
 
 /** Returns an invoice or credit note. */
-export function createDocument(number: string, order: string, taxes: BookedTax[]): BookedDocument {
+function createDocument(number: string, order: string, taxes: BookedTax[]): BookedDocument {
   const kind = number.startsWith('INV') ? 'invoice' : 'credit-note'
   return { number, kind, order, taxes, content: `${number} of ${order}` }
 }
@@ -31,7 +34,7 @@ const rest = at19(2_300, 437)
  * One order is open, one was canceled, and one was shipped and refunded in two parts, of which one was
  * restocked.
  */
-export const goodBooks: Books = {
+const goodBooks: Books = {
   orders: [
     createOrder('open', 'paid', [{ status: 'paid', amount: 3_808 }]),
     createOrder('canceled', 'cancelled', [{ status: 'cancelled' }]),
@@ -56,3 +59,27 @@ export const goodBooks: Books = {
     createDocument('CN-000002', 'returned', rest),
   ],
 }
+const { orders, documents } = goodBooks
+
+test('correct books pass', () => {
+  expect(checkBooks(goodBooks, documents)).toEqual([])
+})
+
+test.each<[string, Partial<Books>]>([
+  ['costs 3808, its parts 3809', { orders: orders.with(0, { ...orders[0]!, shipping: 501 }) }],
+  ['A is oversold', { stock: [{ variant: 'A', quantity: -1, supplied: 4 }] }],
+  ['is for 1, and 2 orders hold it', { codes: [{ code: 'TEN', uses: 2, usesMax: 1 }] }],
+  [
+    'is offset against open, which is no exchange of it',
+    { orders: [createOrder('other', 'paid', [{ status: 'paid', exchange: { order: 'open' } }])] },
+  ],
+  ['the series CN has the numbers 1, 1', { documents: documents.with(3, documents[2]!) }],
+  [
+    'the withdrawn INV-000001 is of',
+    { documents: documents.with(0, { ...documents[0]!, replaces: 'INV-000001' }) },
+  ],
+  ['its credit notes are of 900', { documents: documents.slice(0, -1) }],
+])('the checker reports "%s"', (words, change) => {
+  const texts = checkBooks({ ...goodBooks, ...change }, []).map(({ text }) => text)
+  expect(texts).toContainEqual(expect.stringContaining(words))
+})

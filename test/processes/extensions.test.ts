@@ -52,7 +52,7 @@ test('three nodes serve the blog, survive a careless extension, and report a fil
   await until('n1 knows', isReported('The extension careless fails in its background work, on n2.'))
 
   writeFileSync(other, `${careless}\n// version 2`)
-  await cluster.command('kill', 'n3')
+  await cluster.crash('n3')
   await cluster.command('start', 'n3')
   await until('the hashes differ', isReported('n3 differs from n1 and n2 in --extension.'))
   expect(await read('n3', '/blog/tea')).toContain('<h1>Tea</h1>')
@@ -93,7 +93,7 @@ test('the examples load together, and a queued e-mail and its download outlast t
   const request = async () => await (await fetch(cluster.url('n1', '/files'), { method: 'POST' })).json()
   await expect.poll(request, { interval: 1_000 }).toContain('/files?token=')
   const href = (await request()) as string
-  await cluster.command('kill', 'n1')
+  await cluster.crash('n1')
   const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json', 'if-match': '*' }
   const body = JSON.stringify({ senderAddress: 'shop@example.org', merchantAddress: null })
   const url = cluster.url('n2', '/api/admin/mail/settings')

@@ -1,45 +1,21 @@
-/** Home servers are killed, drained and rebalanced while shoppers keep shopping (guarantee P5). */
+/** Home servers are killed, and their secret is rotated, while shoppers keep shopping (guarantee P5). */
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { shouldStartRebalancing, type Load } from '../../node/core/homes/placement.ts'
 import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
-import { WebClient } from '../fixtures/web-client.ts'
+import { cases } from '../harness/settings.ts'
 import { ApiClient } from './api-client.ts'
-import { BusyShopper, shopWhile } from './busy-shopper.ts'
+import { nodes, whileShopping } from './busy-cluster.ts'
+import { BusyShopper } from './busy-shopper.ts'
 import { allAlive, addSampleProducts, fetchStatus } from './cluster-state.ts'
 
 /** The default keeps the run short. Set SOUK_KILLS=50 for a long run. */
-const kills = Number(process.env['SOUK_KILLS'] ?? 12)
+const kills = Number(process.env['SOUK_KILLS'] ?? cases(12, 3))
 /** A restart takes a second on an idle machine, and several on a busy one. */
 const killsTimeoutMs = 600_000
-/** Rebalancing begins when an imbalance has lasted 15 seconds. */
-const rebalancingTimeoutMs = 90_000
-const nodes = ['n1', 'n2', 'n3']
-
-/** Returns a client for each node. */
-function createClients(cluster: TestCluster): WebClient[] {
-  return nodes.map((node) => new WebClient(cluster.address(node)))
-}
-
-/** Runs `task` while shoppers shop. A failure of any shopper fails the test. */
-async function whileShopping(
-  cluster: TestCluster,
-  options: { shoppers: number; seed: number; isStrict: boolean; pauseMs: number },
-  task: (shoppers: readonly BusyShopper[]) => Promise<void>,
-): Promise<readonly BusyShopper[]> {
-  const all = createClients(cluster)
-  const shoppers = Array.from(
-    { length: options.shoppers },
-    (_, index) => new BusyShopper(`shopper ${index + 1}`, all, { ...options, seed: options.seed + index }),
-  )
-  await Promise.all(shoppers.map((shopper) => shopper.arrive()))
-  await shopWhile(shoppers, async () => await task(shoppers))
-  return shoppers
-}
 
 describe('home servers', () => {
   test(
@@ -72,62 +48,6 @@ describe('home servers', () => {
       })
     },
   )
-
-  test('draining, restarting and rebalancing cause no status other than 200 and 201', async () => {
-    await withCluster({ nodes: 3 }, async (cluster) => {
-      await addSampleProducts(cluster, nodes)
-      const api = new ApiClient(cluster, nodes)
-      const draining = async (node: string, isDraining: boolean): Promise<void> => {
-        const request = { method: 'PATCH', token: cluster.adminToken(), json: { draining: isDraining } }
-        const { status } = await api.request('n1', `/api/admin/cluster/members/${node}`, request)
-        expect(status).toBe(200)
-      }
-      // A node's own row is current, while the others' view of it may be a second old.
-      const rowOf = async (node: string): Promise<MemberStatus> =>
-        (await fetchStatus(cluster, node)).members.find((row) => row.node === node) as MemberStatus
-      const options = { shoppers: 4, seed: 100, isStrict: true, pauseMs: 30 }
-      const shoppers = await whileShopping(cluster, options, async (all) => {
-        // Add many users who read their cart once and then stay idle.
-        const everywhere = createClients(cluster)
-        const idle = Array.from(
-          { length: 75 },
-          (_, seed) => new BusyShopper(`idle ${seed}`, everywhere, { ...options, seed }),
-        )
-        for (const shopper of idle) await shopper.arrive()
-        const leaving = (all[0] as BusyShopper).home
-        await draining(leaving, true)
-        await until(`${leaving} has no users`, async () => (await rowOf(leaving)).users === 0)
-        await until('all shop elsewhere', () => all.every(({ home }) => home !== leaving))
-        // Route around the node, because its listener closes. Requests in flight there still complete.
-        for (const shopper of all) shopper.goThrough(everywhere.filter(({ name }) => name !== leaving))
-        await cluster.command('stop', leaving)
-        await cluster.restart(leaving)
-        for (const shopper of all) shopper.goThrough(everywhere)
-        await draining(leaving, false)
-        const loadOf = (node: string): Load => {
-          const users = [...all, ...idle].filter(({ home }) => home === node).length
-          return { users, loadPercent: 0, capacity: 1 }
-        }
-        // Only active users are rebalanced, so the idle ones return. A member that rebalances ends at most 2
-        // users above the node. The other may not start, and stays at most 20 above it. So the node gets at
-        // least 19 of the 79 users.
-        await until(
-          `${leaving} has its share of the users again`,
-          async () => {
-            await Promise.all(idle.map((shopper) => shopper.check()))
-            const isStable = nodes.every((node) => !shouldStartRebalancing(loadOf(node), loadOf(leaving)))
-            return isStable && loadOf(leaving).users >= 19
-          },
-          rebalancingTimeoutMs,
-        )
-        for (const shopper of idle) await shopper.check()
-      })
-      for (const shopper of shoppers) {
-        await shopper.check()
-        expect([...shopper.statuses].filter((status) => ![200, 201].includes(status))).toEqual([])
-      }
-    })
-  })
 
   test('with --cart-acks 3, a change has three replicas, or reports fewer until a node returns', async () => {
     await withCluster({ nodes: 3, env: { SOUK_CART_ACKS: '3' } }, async (cluster) => {

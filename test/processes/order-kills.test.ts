@@ -10,12 +10,13 @@ import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { computeOrderId } from '../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
+import { cases } from '../harness/settings.ts'
 import { ApiClient } from './api-client.ts'
 import { fetchOrders, waitForPrimary, waitForConvergence, voterNames } from './cluster-state.ts'
 import { ApiShopper, quantities, type OrderBody } from './shopper.ts'
 
 /** The default keeps the run short. Set SOUK_KILLS=20 for a long run. */
-const killsWanted = Number(process.env['SOUK_KILLS'] ?? 6)
+const killsWanted = Number(process.env['SOUK_KILLS'] ?? cases(6, 2))
 /** Allows twenty rounds of about four seconds on a machine that is ten times slower. */
 const timeLimitMs = 900_000
 const waitTimeoutMs = 180_000

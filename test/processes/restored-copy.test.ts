@@ -7,6 +7,7 @@ import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
+import { waitForPrimary } from './cluster-state.ts'
 
 const remedy = 'this directory is an old copy'
 
@@ -93,7 +94,7 @@ test('a copy that was made between a stop and the next start', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)
-    await cluster.command('stop', 'n2')
+    await cluster.stop('n2')
     copy(cluster, 'n2')
     await cluster.restart('n2')
     // A node is ready when it has met one other member, which may be n1.
@@ -101,6 +102,7 @@ test('a copy that was made between a stop and the next start', async () => {
       knowsLaterIncarnation(cluster, 'n3', 'n2-copy'),
     )
     await cluster.crash('n3')
+    await waitForPrimary(cluster, ['n1', 'n2'], 'n3')
     const { token } = await api.guest('n1')
     const numbers = await placeOrders(api, 'n1', token, 5)
     for (const node of ['n1', 'n2']) await cluster.crash(node)
@@ -122,6 +124,7 @@ test('a copy of a running node, whose primary died', async () => {
     // A node announces its age once per second.
     await until('n3 remembers that n2 has gone on', () => knowsLaterIncarnation(cluster, 'n3', 'n2-copy'))
     await cluster.crash('n3')
+    await waitForPrimary(cluster, ['n1', 'n2'], 'n3')
     numbers.push(...(await placeOrders(api, 'n1', token, 3)))
     for (const node of ['n1', 'n2']) await cluster.crash(node)
     restoreCopy(cluster, 'n2')

@@ -53,7 +53,7 @@ test('new and wiped nodes catch up by snapshot under load, without an election',
   let failed = true
   try {
     await cluster.command('up', '1', '--no-sample')
-    await cluster.command('stop', 'n1')
+    await cluster.stop('n1')
     seedCatalog(join(cluster.directory, 'n1'), products)
     await cluster.restart('n1')
     // A node is ready before it has won the election that follows its start.

@@ -107,9 +107,9 @@ test(
       try {
         for (const node of ['n1', 'n2']) {
           await connectTo(node)
-          await cluster.command('stop', node)
+          await cluster.stop(node)
           await goOn()
-          await cluster.command('start', node)
+          await cluster.restart(node)
         }
         await connectTo('n3')
         // A stopping node closes idle connections. On a busy machine, a client's pause can be that long.

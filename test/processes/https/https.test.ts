@@ -1,33 +1,17 @@
 /** Tests HTTPS on real nodes, with a real ACME server and with the operator's files. */
 
 import { copyFileSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { Agent, type RequestOptions } from 'node:https'
+import { Agent } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { makeCertificate } from '../../fixtures/certificate.ts'
-import { pebbleRequirements, recentPebble, startPebble, type PebbleOptions } from '../../fixtures/pebble.ts'
 import { until } from '../../fixtures/real-cluster.ts'
 import { isListening, requestTls } from '../../fixtures/tls-client.ts'
-import { linux, needs, program } from '../../harness/requirements.ts'
-import { createSecret, createSite, type SiteHost } from './site.ts'
-
-const withPebble = needs(linux, ...pebbleRequirements)
-
-async function createAcmeSite(domain: string, options: PebbleOptions = {}) {
-  const site = await createSite(domain, 3)
-  const pebble = await startPebble({ httpPort: site.redirectPort, ...options })
-  onTestFinished(pebble.close)
-  Object.assign(site.env, { NODE_EXTRA_CA_CERTS: pebble.caFile, SOUK_ACME_URL: pebble.directoryUrl })
-  const get = (host: string, more: RequestOptions = {}) =>
-    requestTls({ host, port: site.port, servername: site.name, ca: pebble.root, ...more })
-  const waitForPort = ({ address }: SiteHost, isOpen = true) =>
-    until(
-      `${address} is ${isOpen ? 'open' : 'closed'}`,
-      async () => (await isListening(site.port, address)) === isOpen,
-    )
-  return { ...site, hosts: site.hosts as [SiteHost, SiteHost, SiteHost], pebble, get, waitForPort }
-}
+import { needs, program } from '../../harness/requirements.ts'
+import { createAcmeSite, withPebble } from './acme-site.ts'
+import { createSecret, createSite } from './site.ts'
 
 test(
   'three hosts get one certificate when the last one joins, and close their ports while others serve better',
@@ -78,19 +62,23 @@ test(
     const agent = new Agent({ keepAlive: true, lookup })
     onTestFinished(() => agent.destroy())
     const outcomes = new Set<string>()
-    let isRestarting = true
-    const shopping = until('the restart is over', async () => {
-      const sent = get(site.name, { agent, method: 'POST', path: '/api/guests' })
-      outcomes.add(
-        await sent.then(({ status, headers }) => `${status} ${String(headers['souk-node'])}`, String),
-      )
-      return !isRestarting
-    })
+    const restart = { isOver: false }
+    const shop = async (): Promise<void> => {
+      while (!restart.isOver) {
+        const sent = get(site.name, { agent, method: 'POST', path: '/api/guests' })
+        outcomes.add(
+          await sent.then(({ status, headers }) => `${status} ${String(headers['souk-node'])}`, String),
+        )
+        await sleep(50)
+      }
+    }
+    onTestFinished(() => void (restart.isOver = true))
+    const shopping = shop()
     await until('the client is connected', () => outcomes.size > 0)
     expect(await first.exit('SIGTERM')).toBe(0)
     first.start()
     await waitForPort(first)
-    isRestarting = false
+    restart.isOver = true
     await shopping
     expect([...outcomes]).toEqual(['201 n1', '201 n2'])
 
@@ -103,44 +91,6 @@ test(
     await Promise.all([first, second].map((host) => host.exit('SIGKILL')))
     await waitForPort(third)
     expect((await get(third.address)).status).toBe(200)
-  },
-)
-
-test(
-  'the certificate is renewed while the former primary is down, and connections stay open',
-  withPebble,
-  async () => {
-    const site = await createAcmeSite('shop.test', { lifetimeSeconds: 45 })
-    const { hosts, pebble, get, waitForPort } = site
-    const [first, second, third] = hosts
-    pebble.setAddresses(site.name, site.addresses)
-    first.start('--expect=1')
-    for (const host of [second, third]) host.start(site.joinFlag)
-    for (const host of hosts) await waitForPort(host)
-    await until('all are voters', async () => (await second.status())?.condition.state === 'well')
-    const agent = new Agent({ keepAlive: true })
-    onTestFinished(() => agent.destroy())
-    const { socket, serial } = await get(second.address, { agent })
-    const validations = pebble.countValidations()
-    await first.exit('SIGKILL')
-
-    const serials = new Set([serial])
-    const isRenewed = async ({ address }: SiteHost) => !serials.has((await get(address)).serial)
-    const hasFailed = async () => Boolean((await second.status())?.certificate?.error)
-    for (;;) {
-      await until('a renewal has ended', async () => (await hasFailed()) || (await isRenewed(second)))
-      expect((await get(second.address, { agent })).socket).toBe(socket)
-      if (await hasFailed()) break
-      // DNS lists the dead host first, so a renewal succeeds only if Pebble skips its validation.
-      expect(pebble.countValidations()).toBe(validations)
-      serials.add((await get(second.address)).serial)
-    }
-    pebble.setAddresses(site.name, site.addresses.toReversed())
-    for (const host of [second, third]) await until('it is renewed', () => isRenewed(host))
-    expect(pebble.countValidations()).toBeGreaterThan(validations)
-    expect((await get(second.address, { agent })).socket).toBe(socket)
-    expect((await second.status())?.certificate).toMatchObject({ state: 'valid', error: null })
-    expect(second.log + third.log).not.toContain('closing the public ports')
   },
 )
 
@@ -208,35 +158,5 @@ test(
       stdout: expect.stringContaining(alias),
     })
     expect(new Set([...before, ...(await listSerials())]).size).toBe(4)
-  },
-)
-
-test(
-  'a certificate is replaced when the CA moves its window into the past, as for a revocation',
-  needs(linux, ...pebbleRequirements, recentPebble),
-  async () => {
-    const site = await createAcmeSite('shop.test', { hasRenewalInfo: true })
-    const { pebble } = site
-    const [host] = site.hosts
-    site.env['TEST_ADDRESSES'] = host.address
-    pebble.setAddresses(site.name, [host.address])
-    const getSerial = async () => (await site.get(host.address)).serial
-    const waitForWindows = (count: number) =>
-      until(`${count} windows are known`, () => host.log.split('suggests a window').length > count)
-    host.start('--expect=1')
-    await site.waitForPort(host)
-    await waitForWindows(1)
-    const first = await getSerial()
-
-    pebble.setWindow(first, new Date(Date.now() - 120_000), new Date(Date.now() - 60_000))
-    host.reload()
-    await until('it is replaced', async () => (await getSerial()) !== first)
-    expect(pebble.log()).toContain('is a replacement of')
-
-    // The CA refuses to let the new account name the certificate of the former one.
-    await waitForWindows(3)
-    expect(await site.souk('certificate', 'replace')).toMatchObject({ code: 0 })
-    expect(pebble.log().match(/Issued certificate/g)).toHaveLength(3)
-    expect(host.log).not.toContain('the certificate order failed')
   },
 )

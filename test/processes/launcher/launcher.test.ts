@@ -1,30 +1,21 @@
 // @module-tag end-to-end
 
-/** Tests the launcher with real processes and a stub node, which is fast and isolates the launcher. */
+/** Tests how the launcher starts a cluster, with real processes and a stub node. */
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { describe, expect, test } from 'vitest'
-import {
-  prepareCluster,
-  until,
-  withCluster,
-  type ClusterInfo,
-  type TestCluster,
-} from '../../fixtures/real-cluster.ts'
+import { soukCommand } from '../../fixtures/bundle.ts'
+import { prepareCluster, until, withCluster, type ClusterInfo } from '../../fixtures/real-cluster.ts'
 import { needs, program } from '../../harness/requirements.ts'
 import { root } from '../../repository/sources.ts'
-
-const entry = join(root, 'test/processes/launcher/fake-node.ts')
-const states = ({ nodes }: ClusterInfo): string[] => nodes.map(({ state }) => state)
-const database = (cluster: TestCluster, name: string): string =>
-  readFileSync(join(cluster.directory, name, 'log.db'), 'utf8')
+import { database, entry, states } from './fake-cluster.ts'
 
 describe('up', () => {
   test('starts a cluster, and prints only JSON', async () => {
@@ -170,114 +161,6 @@ describe('up', () => {
   })
 })
 
-describe('one node', () => {
-  test('is killed, started, paused, resumed, stopped', async () => {
-    await withCluster({ nodes: 3, entry }, async (cluster) => {
-      expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
-      expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
-      expect((await cluster.run('status')).code).toBe(1)
-      expect(states(await cluster.status())).toEqual(['ready', 'dead', 'ready'])
-      const started = await cluster.command('start', 'n2')
-      expect((await cluster.run('status')).code).toBe(0)
-      expect(states(started)).toEqual(['ready', 'ready', 'ready'])
-      expect(await cluster.command('start', 'n2')).toEqual(started)
-      const paused = await cluster.command('pause', 'n1')
-      expect(states(paused)).toEqual(['paused', 'ready', 'ready'])
-      expect(paused.primary).toBeNull()
-      expect(states(await cluster.command('resume', 'n1'))).toEqual(['ready', 'ready', 'ready'])
-      expect(states(await cluster.command('stop', 'n3'))).toEqual(['ready', 'ready', 'stopped'])
-      await cluster.command('pause', 'n2')
-      expect(states(await cluster.command('stop', 'n2'))).toEqual(['ready', 'stopped', 'stopped'])
-      expect((await cluster.run('pause', 'n2')).code).toBe(1)
-      expect((await cluster.run('resume', 'n2')).code).toBe(1)
-      expect((await cluster.run('kill', 'n9')).stderr).toContain('there is no node n9')
-      expect((await cluster.run('kill')).code).toBe(2)
-      expect(states(await cluster.command('down'))).toEqual(['stopped', 'stopped', 'stopped'])
-      expect(states(await cluster.command('up'))).toEqual(['ready', 'ready', 'ready'])
-    })
-  })
-
-  test('`kill primary` kills the primary, and `kill` says what it did', async () => {
-    await withCluster({ nodes: 3, entry, env: { FAKE_PRIMARY: 'n2' } }, async (cluster, { nodes }) => {
-      const { stderr } = await cluster.run('kill', 'primary')
-      expect(stderr).toContain(`killed the primary, n2 (pid ${nodes[1]?.pid})`)
-      expect(states(await cluster.status())).toEqual(['ready', 'dead', 'ready'])
-      expect((await cluster.run('kill', 'n2')).stderr).toContain('n2 is not running')
-      await cluster.command('down')
-      expect(await cluster.run('kill', 'primary')).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('there is no primary'),
-      })
-    })
-  })
-
-  test('rejoins after it was wiped, including n1', async () => {
-    await withCluster({ nodes: 3, entry }, async (cluster) => {
-      const wiped = await cluster.command('wipe', 'n1')
-      expect(states(wiped)).toEqual(['dead', 'ready', 'ready'])
-      expect(readdirSync(join(cluster.directory, 'n1'))).toEqual([])
-      await cluster.command('start', 'n1')
-      expect(database(cluster, 'n1')).toMatch(/^join=/)
-    })
-  })
-
-  test('is not wiped without confirmation if at most one replica of the orders would remain', async () => {
-    await withCluster({ nodes: 2, entry }, async (cluster) => {
-      const unconfirmed = await cluster.run('wipe', 'n2')
-      expect(unconfirmed.code).toBe(3)
-      expect(unconfirmed.stderr).toEqual(expect.stringMatching(/on one disk; pass --yes/))
-      expect(states(await cluster.status())).toEqual(['ready', 'ready'])
-      await cluster.command('wipe', 'n2', '--yes')
-      await cluster.command('start', 'n2')
-      await cluster.command('kill', 'n2')
-      const last = await cluster.run('wipe', 'n1')
-      expect(last.code).toBe(3)
-      expect(last.stderr).toEqual(expect.stringContaining('orders and accounts may be lost'))
-      expect(states(await cluster.command('wipe', 'n1', '--yes'))).toEqual(['dead', 'dead'])
-    })
-  })
-
-  test('is added, and removed permanently', async () => {
-    await withCluster({ nodes: 2, entry }, async (cluster) => {
-      expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3'])
-      expect((await cluster.command('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
-      expect(existsSync(join(cluster.directory, 'n2'))).toBe(false)
-      const unconfirmed = await cluster.run('remove', 'n3')
-      expect(unconfirmed.code).toBe(3)
-      expect(unconfirmed.stderr).toEqual(expect.stringContaining('on one disk'))
-      await cluster.command('remove', 'n3', '--yes')
-      expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n4'])
-      await cluster.command('kill', 'n4')
-      expect((await cluster.run('remove', 'n1')).stderr).toContain('no other node is ready')
-    })
-  })
-
-  test('is not confused with a process that reuses its pid', async () => {
-    await withCluster({ nodes: 1, entry }, async (cluster) => {
-      await cluster.command('kill', 'n1')
-      const bystander = spawn('sleep', ['60'])
-      try {
-        writeFileSync(join(cluster.directory, 'n1.pid'), `${bystander.pid}\n`)
-        expect(states(await cluster.command('kill', 'n1'))).toEqual(['dead'])
-        expect(bystander.exitCode).toBeNull()
-        expect(bystander.signalCode).toBeNull()
-        expect(states(await cluster.command('start', 'n1'))).toEqual(['ready'])
-      } finally {
-        bystander.kill('SIGKILL')
-      }
-    })
-  })
-
-  test('shows its log', async () => {
-    await withCluster({ nodes: 1, entry }, async (cluster) => {
-      const { stdout } = await cluster.run('logs', 'n1')
-      expect(stdout).toContain('listening')
-      const { nodes } = JSON.parse((await cluster.run('logs', 'n1', '--json')).stdout) as ClusterInfo
-      expect(nodes).toHaveLength(1)
-    })
-  })
-})
-
 describe('processes', () => {
   test(
     'run in their own session and inherit no file descriptors from the caller',
@@ -364,7 +247,7 @@ test('a manually started node with no data and nothing to bootstrap or join fail
       '127.0.0.1:2',
     ]
     const files = ['--secret-file', secret, '--admin-token-file', token]
-    const { status, stderr } = spawnSync(join(root, 'scripts/souk'), ['start', ...place, ...files], {
+    const { status, stderr } = spawnSync(soukCommand, ['start', ...place, ...files], {
       encoding: 'utf8',
     })
     expect(stderr).toContain('give --join with the addresses of all nodes, and --expect N')

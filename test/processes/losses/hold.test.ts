@@ -69,12 +69,12 @@ test('a shop that has moved is on hold, and keeps its numbers once the move is c
     const api = new ApiClient(cluster, ['n1'])
     await api.putProduct('n1', 'lamp', 1_000)
     expect(await sell(api)).toBe('S-000001')
-    await cluster.command('stop', 'n1')
+    await cluster.stop('n1')
     cluster.env['SOUK_MACHINE_ID'] = 'new'
     await cluster.restart('n1')
     await waitForHold(cluster)
 
-    await cluster.command('stop', 'n1')
+    await cluster.stop('n1')
     const recover = (...more: string[]) => souk('recover', '--data', join(cluster.directory, 'n1'), ...more)
     const confirmation = /--confirm (\w+-moved)$/m.exec((await recover()).stderr)![1]!
     expect((await recover('--confirm', confirmation)).code).toBe(0)

@@ -1,23 +1,34 @@
 /**
  * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is
- * a copy of this tree without the fix. Nothing else differs, not even the version.
+ * a copy of this tree's bundle without the fix. Nothing else differs, not even the version.
  */
 
 import { randomUUID } from 'node:crypto'
-import { cpSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
+import { soukCommand } from '../../fixtures/bundle.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
+import { souk } from '../../fixtures/souk.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 import { needs } from '../../harness/requirements.ts'
-import { runProgram } from '../../harness/run-program.ts'
-import { root } from '../../repository/sources.ts'
 import { sampleSkus } from '../busy-shopper.ts'
-import { addSampleProducts, allAlive, fetchOrders, waitForConvergence } from '../cluster-state.ts'
+import {
+  addSampleProducts,
+  allAlive,
+  fetchOrders,
+  waitForConvergence,
+  waitForPrimary,
+} from '../cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
+/** The directory of the run's bundle. */
+const fixed = join(soukCommand, '../..')
+/** The pause between orders, which leaves CPU time for the node that starts. */
+const pauseMs = 100
 const contact = {
   name: 'Ada',
   email: 'ada@example.org',
@@ -31,13 +42,13 @@ type Order = { id: string; number: string; status: string; total: { amount: numb
 
 function copyWithoutFix(): string {
   const copy = temporaryDirectory()
-  const sources = ['cli', 'crdt', 'http', 'node', 'scripts', 'package.json', 'package-lock.json']
-  for (const name of readdirSync(root))
-    if (sources.includes(name))
-      cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true })
-    else symlinkSync(join(root, name), join(copy, name))
-  const path = join(copy, 'node/shop/quotes/tax.ts')
-  writeFileSync(path, readFileSync(path, 'utf8').replace("=== 'IM'", "=== 'nowhere'"))
+  for (const name of readdirSync(fixed))
+    if (name === 'lib') cpSync(join(fixed, name), join(copy, name), { recursive: true })
+    else symlinkSync(join(fixed, name), join(copy, name))
+  const fix = '=== "IM"'
+  const paths = globSync(join(copy, 'lib/*.js')).filter((path) => readFileSync(path).includes(fix))
+  expect(paths, 'the chunks with the rule of node/shop/quotes/tax.ts').toHaveLength(1)
+  for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replace(fix, '=== "nowhere"'))
   return copy
 }
 
@@ -75,12 +86,8 @@ test(
     const old = copyWithoutFix()
     const server = await startS3Server('rclone')
     onTestFinished(() => server.stop())
-    const env = {
-      SOUK_BACKUP_TO: `${server.url}/shop`,
-      SOUK_S3_ENDPOINT: server.endpoint,
-      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
-    }
-    await withCluster({ nodes: 3, entry: join(old, 'cli/main.ts'), env }, async (cluster) => {
+    const env = server.toEnvironment(`${server.url}/shop`)
+    await withCluster({ nodes: 3, entry: join(old, 'lib/main.js'), env }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       const settings = { country: 'GB', pricesIncludeTax: false, taxRates: [{ country: 'GB', rate: '20' }] }
       const settingsUrl = cluster.url('n1', '/api/admin/checkout-settings')
@@ -89,23 +96,20 @@ test(
 
       /** Restarts a node on a release, while orders arrive at another. */
       const move = async (node: string, release: string): Promise<void> => {
-        cluster.env['SOUK_ENTRY'] = join(release, 'cli/main.ts')
+        cluster.env['SOUK_ENTRY'] = join(release, 'lib/main.js')
         const progress = { isDone: false }
         const restart = async () => {
-          await cluster.command('stop', node)
-          await cluster.command('start', node)
+          await cluster.stop(node)
+          await cluster.restart(node)
           await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
         }
         const shop = async () => {
-          // The primary can change between a quote and its order.
-          while (!progress.isDone)
-            confirmed.push(
-              await buy(
-                cluster,
-                nodes.find((other) => other !== node)!,
-                3,
-              ),
-            )
+          const other = nodes.find((name) => name !== node)!
+          while (!progress.isDone) {
+            // The primary can change between a quote and its order.
+            confirmed.push(await buy(cluster, other, 3))
+            await sleep(pauseMs)
+          }
         }
         await Promise.all([restart().finally(() => (progress.isDone = true)), shop()])
       }
@@ -120,10 +124,18 @@ test(
         expect(confirmed.map(({ id }) => stored.get(id))).toMatchObject(confirmed)
       }
 
-      const primary = (await cluster.status()).primary!
-      for (const node of nodes) if (node !== primary) await move(node, root)
+      const primary = await waitForPrimary(cluster, nodes)
+      for (const node of nodes) if (node !== primary) await move(node, fixed)
+      // The primary's release decides the total, and a busy machine may have caused an election.
+      const access = [
+        '--url',
+        cluster.url(primary),
+        '--admin-token-file',
+        join(cluster.directory, 'admin-token'),
+      ]
+      expect(await souk('primary', primary, ...access)).toMatchObject({ code: 0 })
       await expectTotalEverywhere(1_000)
-      await move(primary, root)
+      await move(primary, fixed)
       await expectTotalEverywhere(1_200)
       for (const node of nodes) await move(node, old)
       await expectTotalEverywhere(1_000)
@@ -139,18 +151,10 @@ test(
       })
       await Promise.all(nodes.map((node) => cluster.crash(node)))
       for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
-      const entry = join(root, 'cli/main.ts')
-      cluster.env['SOUK_ENTRY'] = entry
-      const restore = [
-        entry,
-        'restore',
-        env.SOUK_BACKUP_TO,
-        '--take-over',
-        '--data',
-        join(cluster.directory, 'n1'),
-      ]
-      expect(await runProgram(process.execPath, restore, { env: cluster.env })).toMatchObject({ code: 0 })
-      await cluster.command('start', 'n1')
+      cluster.env['SOUK_ENTRY'] = join(fixed, 'lib/main.js')
+      const flags = ['--take-over', '--data', join(cluster.directory, 'n1'), ...server.args]
+      expect(await souk('restore', env.SOUK_BACKUP_TO, ...flags)).toMatchObject({ code: 0 })
+      await cluster.restart('n1')
       await expectConfirmed('n1')
     })
   },

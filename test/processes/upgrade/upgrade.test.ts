@@ -1,3 +1,5 @@
+// @module-tag sources
+
 /**
  * A rolling upgrade to a release with a new column, a rollback, the switch, and a restore across it, all
  * while shoppers keep ordering. It starts from the newest compatible release, or from this tree while there
@@ -18,11 +20,14 @@ import { WebClient } from '../../fixtures/web-client.ts'
 import { compatibleRelease, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
+import { cases } from '../../harness/settings.ts'
 import { root } from '../../repository/sources.ts'
 import { BusyShopper, shopWhile } from '../busy-shopper.ts'
 import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from '../cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
+/** The nodes that go back to the old release. In a soak, they are a majority. */
+const rolledBack = nodes.slice(0, cases(2, 1))
 const entry = 'test/processes/upgrade/release.ts'
 
 async function callModule(socketPath: string, path: string): Promise<unknown> {
@@ -56,15 +61,13 @@ test(
     const env = {
       TEST_VERSION: '1',
       TEST_SOCKETS: sockets,
-      SOUK_BACKUP_TO: `${server.url}/shop`,
-      SOUK_S3_ENDPOINT: server.endpoint,
-      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+      ...server.toEnvironment(`${server.url}/shop`),
     }
     await withCluster({ nodes: 3, release: old, entry: join(old, entry), env }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       cluster.env['TEST_LEVEL'] = String((await fetchStatus(cluster)).upgrade.featureLevel)
       const apps = nodes.map((node) => new WebClient(cluster.address(node)))
-      const options = { isStrict: true, pauseMs: 40 }
+      const options = { isStrict: true, pauseMs: cases(40, 120) }
       const shoppers = Array.from(
         { length: 4 },
         (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
@@ -93,7 +96,7 @@ test(
       /** Restarts a node on another release, and routes shoppers around it as a load balancer would. */
       const move = async (node: string, version: 1 | 2): Promise<void> => {
         for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
-        await cluster.command('stop', node)
+        await cluster.stop(node)
         install(version)
         await cluster.command('start', node)
         await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
@@ -113,7 +116,7 @@ test(
           'conflict: memos.pin is not available until the upgrade is finalized',
         )
 
-        for (const node of ['n2', 'n1']) await move(node, 1)
+        for (const node of rolledBack.toReversed()) await move(node, 1)
         await waitForState('rolling')
         install(2)
         expect(await souk(cluster, 'upgrade', 'finalize')).toMatchObject({
@@ -121,7 +124,7 @@ test(
           stderr: expect.stringContaining('upgrade or remove'),
         })
 
-        for (const node of ['n1', 'n2']) await move(node, 2)
+        for (const node of rolledBack) await move(node, 2)
         await waitForState('pending')
         const [finalized] = await Promise.all([souk(cluster, 'upgrade', 'finalize'), order().then(order)])
         expect(finalized).toMatchObject({ code: 0 })
@@ -149,8 +152,9 @@ test(
       })
 
       for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
+      // A copy replays the same log as a takeover, but does not watch the bucket for twelve seconds.
       const restore = () =>
-        souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--take-over', '--data', join(cluster.directory, 'n1'))
+        souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--copy', '--data', join(cluster.directory, 'n1'))
       expect(await restore()).toMatchObject({
         code: 1,
         stderr: expect.stringContaining('newer than this release'),

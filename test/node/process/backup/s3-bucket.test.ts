@@ -1,4 +1,4 @@
-/** What the real servers of `test/processes/losses/bucket.test.ts` can't show. */
+/** What the real servers of `test/processes/losses/` can't show. */
 
 import { writeFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'

@@ -1,0 +1,68 @@
+/** Helpers that start this tree on the data directory of a release. */
+
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import {
+  addChanges,
+  exchange,
+  readRecording,
+  type ApiRequest,
+  type Exchange,
+} from '../../formats/backups/exchanges.ts'
+import { installRelease, type Release } from '../../formats/releases.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import { root } from '../../repository/sources.ts'
+
+/** Chooses the release of the launcher and of the nodes that start from now on. This tree uses its bundle. */
+export function useRelease(cluster: TestCluster, release: string): void {
+  cluster.release = release
+  cluster.env['SOUK_ENTRY'] = release === root ? process.env['SOUK_ENTRY'] : undefined
+}
+
+async function sendAll(cluster: TestCluster, requests: readonly ApiRequest[]): Promise<Exchange[]> {
+  const send = (path: string, init: RequestInit) => fetch(cluster.url('n1', path), init)
+  const exchanges: Exchange[] = []
+  for (const request of requests) exchanges.push(await exchange(send, request, cluster.adminToken()))
+  return exchanges
+}
+
+/** Asserts that this tree reads a release's data directory, and that the API shows the same shop. */
+export async function expectDataRead(release: Release): Promise<void> {
+  const old = installRelease(release)
+  const { path, exchanges } = readRecording(release.version)
+  await withCluster({ nodes: 1, release: old }, async (cluster) => {
+    const directory = join(cluster.directory, 'n1')
+    await cluster.crash('n1')
+    rmSync(directory, { recursive: true })
+    const restored = await runProgram(join(old, 'scripts/souk'), [
+      'restore',
+      path,
+      '--data',
+      directory,
+      '--take-over',
+      // The recorded node has a private address, at which something else may listen on this network.
+      ...(release.version === '1.0.0-rc.2' ? [] : ['--force']),
+    ])
+    expect(restored).toMatchObject({ code: 0 })
+    await cluster.command('up', '1')
+    const write = { route: 'POST /api/admin/redirects', json: { path: '/newest', target: '/' } }
+    expect(await sendAll(cluster, [write])).toMatchObject([{ status: 201 }])
+    // Retries change the state of downloads and webhooks, and reads change the audit log and a key's last
+    // use.
+    const reads = exchanges.filter(
+      ({ route }) => route.startsWith('GET') && !/remote-images|webhooks|audit-log|keys/.test(route),
+    )
+    const seen = await sendAll(cluster, reads)
+    // A killed node leaves its write-ahead logs.
+    await cluster.crash('n1')
+
+    useRelease(cluster, root)
+    await cluster.command('up', '1')
+    expect(await sendAll(cluster, reads)).toMatchObject(
+      seen.map((one) => ({ ...one, body: addChanges(release.version, one) })),
+    )
+    expect(cluster.log('n1')).not.toMatch(/is invalid here|diverged|is damaged/)
+  })
+}

@@ -46,7 +46,7 @@ const ordersPerShop = 18
 
 /** The test decides what the shop learns. */
 async function startWithoutPolling(): Promise<GatewayShop> {
-  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  const shop = await new GatewayShop().start()
   shop.node.parts.log.mayRunUrgentJobs = () => false
   return shop
 }

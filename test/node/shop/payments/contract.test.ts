@@ -9,13 +9,13 @@ import { createEnvironment, recipient } from '../../../fixtures/gateways.ts'
 import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 
 describe.for(gatewayIds)('%s', (gateway) => {
-  async function start() {
-    const shop = await new GatewayShop().start()
+  async function start({ hasOwnVoters = false } = {}) {
+    const shop = await new GatewayShop().start({ hasOwnVoters })
     return { shop, provider: shop.providers[gateway] }
   }
 
   test('a shopper who closes the tab has paid once, across a lost response and a failover', async () => {
-    const { shop, provider } = await start()
+    const { shop, provider } = await start({ hasOwnVoters: true })
     provider.lose((kind) => (kind === 'write' ? 'response' : null))
     await expect(shop.open(gateway)).rejects.toMatchObject({ code: 'overloaded' })
     provider.lose(() => null)
@@ -58,7 +58,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
   })
 
   test('a refund is made once, across a lost response, a failover and an expired key', async () => {
-    const { shop, provider } = await start()
+    const { shop, provider } = await start({ hasOwnVoters: true })
     await shop.payAt(gateway)
     const isMade = (): boolean => provider.readBooks().refunds.length > 0
     provider.lose((kind) => (isMade() ? 'request' : kind === 'write' ? 'response' : null))
@@ -89,7 +89,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
   })
 
   test('a chargeback is found without a webhook, counts once, and holds the order', async () => {
-    const { shop, provider } = await start()
+    const { shop, provider } = await start({ hasOwnVoters: true })
     provider.chargeBack(await shop.payAt(gateway))
     await shop.cluster.makePrimary(shop.cluster.hosts.findLast((host) => host !== shop.cluster.primary)!)
     await shop.waitFor(() => getLedger(shop.order).refunded > 0)
@@ -115,7 +115,7 @@ describe.for(gatewayIds)('%s', (gateway) => {
   })
 
   test('a session has the recipient, unless that is refused or the visitor may not see it', async () => {
-    const { shop, provider } = await start()
+    const { shop, provider } = await start({ hasOwnVoters: true })
     const first = await shop.open(gateway, shop.id, { recipient })
     expect(provider.readPostalCode()).toBe(recipient.postalCode)
     expect(await shop.open(gateway, shop.id, { recipient })).toBe(first)

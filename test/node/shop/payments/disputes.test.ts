@@ -13,12 +13,12 @@ import { GatewayShop, gatewayIds } from './gateway-shop.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 async function startAtPayPal() {
-  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  const shop = await new GatewayShop().start()
   return { shop, account: shop.paypal.account, url: await shop.payAt('paypal') }
 }
 
 async function startAtStripe() {
-  const shop = await new StripeShop().start({ hasOwnVoters: false })
+  const shop = await new StripeShop().start()
   const { account } = shop
   const payment = await shop.pay()
   const dispute = async (status: string, kept?: number): Promise<void> => {
@@ -68,7 +68,7 @@ test.for<{ steps: Step[]; listsReversals?: false; refunded: number; credited: nu
 })
 
 test('a payment that is first seen during a hold is paid, and held until its dispute is won', async () => {
-  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  const shop = await new GatewayShop().start()
   const { account } = shop.paypal
   Object.assign(account, { listsEvents: false, disputeListDelayMs: Infinity })
   const url = await shop.open('paypal')
@@ -206,7 +206,7 @@ test('staff can void the credit of a hold that an older version has booked as a 
 })
 
 test.for(gatewayIds)('no refund follows a chargeback at %s that staff have not seen', async (gateway) => {
-  const shop = await new GatewayShop().start({ hasOwnVoters: false })
+  const shop = await new GatewayShop().start()
   const provider = shop.providers[gateway]
   provider.chargeBack(await shop.payAt(gateway), 600)
   await shop.refund('a', { amount: 600 })
@@ -275,7 +275,7 @@ test('PayPal refunds during a claim, and not once the buyer has gone to their ba
 test.for(['stripe', 'paypal'] as const)(
   'a key that may not read disputes at %s is a trouble, and their orders are held',
   async (gateway) => {
-    const shop = await new GatewayShop().start({ hasOwnVoters: false })
+    const shop = await new GatewayShop().start()
     const url = await shop.payAt(gateway)
     let isAllowed = false
     const isRefused = (at: string, path: string) => at === gateway && !isAllowed && path.includes('disputes')

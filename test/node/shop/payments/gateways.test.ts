@@ -136,7 +136,8 @@ test('a removed gateway releases its order, which is listed until the gateway ha
   const url = await shop.open('mollie')
   await restartWith(shop, [])
   shop.providers.mollie.pay(url)
-  await shop.pass(61_000)
+  // The primary looks for removed gateways once a minute, and its clock may be 3% slow.
+  await shop.pass(63_000)
   expect((await shop.status()).backlog?.openOrders).toEqual([{ gateway: 'mollie', count: 1 }])
   shop.skipHours(25)
   await shop.waitFor(() => shop.order.status === 'cancelled')
@@ -148,7 +149,7 @@ test('a removed gateway releases its order, which is listed until the gateway ha
 })
 
 test('a pending refund can be withdrawn only once no node has its gateway', async () => {
-  const shop = await new GatewayShop().start()
+  const shop = await new GatewayShop().start({ hasOwnVoters: true })
   await shop.payAt('paypal')
   shop.paypal.account.refundStatus = 'PENDING'
   await shop.refund('a', { amount: 300 })
@@ -166,7 +167,7 @@ test.for([undefined, async () => []])('a notice has the state of an unlisted dis
   const shop = new GatewayShop()
   let notices: GatewayNotice[] = []
   shop.others = [alter(shop.mollie.port, () => ({ listDisputes: list, readWebhook: async () => notices }))]
-  await shop.start({ hasOwnVoters: false })
+  await shop.start()
   await shop.payAt('mollie')
   const payment = shop.order.history.at(-1)!.reference!
   const balances = []

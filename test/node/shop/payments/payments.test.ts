@@ -16,7 +16,7 @@ import { toWebhook } from '../../../fixtures/stripe/connection.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
 test('requests at all nodes, and a retry after a lost response, share one session', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = ({ method }) => (method === 'POST' ? 'response' : null)
   await expect(shop.checkOut()).rejects.toMatchObject({ code: 'overloaded' })
   shop.lose = () => null
@@ -39,7 +39,7 @@ test('an error that Stripe stores under the key or an address that it rejects st
 })
 
 test.for([recipient, null])('a lookup gets no voucher, which may name its payer (%#)', async (shipTo) => {
-  const shop = await new StripeShop().start({ hasOwnVoters: false })
+  const shop = await new StripeShop().start()
   const open = (more: object) =>
     shop.cluster.run(shop.node.api.gateways.startCheckout(shop.id, { ...page, ...more }, 'stripe'))
   shop.account.pay((await open({ recipient: shipTo }))!, 'voucher')
@@ -49,7 +49,7 @@ test.for([recipient, null])('a lookup gets no voucher, which may name its payer 
 })
 
 test('the next primary finds a payment without a webhook, and late webhooks change nothing', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   const url = await shop.checkOut()
   shop.cluster.primary?.kill()
   shop.account.pay(url, 'debit')
@@ -62,7 +62,7 @@ test('the next primary finds a payment without a webhook, and late webhooks chan
 })
 
 test('webhooks that arrive at all nodes at once record one payment', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.account.pay(await shop.checkOut())
   const webhook = toWebhook(shop.account.events[0]!)
   await shop.cluster.run(
@@ -129,7 +129,7 @@ test('a direct debit holds the order until it fails, and no second session opens
 })
 
 test('other shops’ events are ignored, and a session lost in a restore is recorded or reported', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   const own = shop.node.stores.shop.timelines.origin()!
   const payFor = async (name: string, order: string) => {
     const fields = { shop: name, order, amount: 2_000 }
@@ -257,7 +257,7 @@ test('a direct debit whose order a restore lost is reported when it arrives', as
 })
 
 test('an idle shop reads Stripe’s events less often than every minute', { tags: 'scale' }, async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   await shop.pass(2_000)
   shop.account.requests.length = 0
   shop.cluster.setClusterTime(hourMs)
@@ -266,7 +266,7 @@ test('an idle shop reads Stripe’s events less often than every minute', { tags
 })
 
 test('the pages of many orders cause one check at a time', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   const ids = [shop.id, await shop.place(), await shop.place()]
   for (const id of ids) await shop.checkOut(shop.node, id)
   // The node checks its key in its first second.
@@ -279,7 +279,7 @@ test('the pages of many orders cause one check at a time', async () => {
 })
 
 test('a wrong key is reported without the key, and a live key replaces a test session', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   await shop.checkOut()
   shop.account.key = 'sk_live_new'
   await expect(shop.checkOut()).rejects.toMatchObject({ data: { failure: 'unauthorized' } })
@@ -304,7 +304,7 @@ test.for([
 })
 
 test('the primary asks about at most five orders a second, and reaches all', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   const urls: string[] = []
   for (let count = 0; count < 25; count += 1) urls.push(await shop.checkOut(shop.node, await shop.place()))
   const primary = shop.cluster.primary!
@@ -361,7 +361,7 @@ test('a node whose clock is behind Stripe’s still opens a session', async () =
 })
 
 test('a session is not recorded if the calendar passes the deadline while Stripe creates it', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = () => {
     const calendar = { offsetMs: 2 * hourMs, isDoubted: false }
     Object.assign(shop.cluster.primary!.parts.clusterTime, { checkClocks: () => undefined })

@@ -15,8 +15,8 @@ const isCapture = ({ url }: { url: URL }): boolean => url.pathname.endsWith('/ca
 const countCaptures = ({ exchanges }: PayPalAccount) =>
   exchanges.filter((one) => isCapture(one.request)).length
 
-async function startOpen() {
-  const shop = await new GatewayShop().start()
+async function startOpen({ hasOwnVoters = false } = {}) {
+  const shop = await new GatewayShop().start({ hasOwnVoters })
   return { shop, account: shop.paypal.account, url: await shop.open('paypal') }
 }
 
@@ -38,7 +38,7 @@ test.for([
 })
 
 test('the log refuses a capture whose node read the order before its cancellation', async () => {
-  const { shop, account, url } = await startOpen()
+  const { shop, account, url } = await startOpen({ hasOwnVoters: true })
   const { log } = shop.node.parts
   const submit = log.submit.bind(log)
   log.submit = async (...call) => {

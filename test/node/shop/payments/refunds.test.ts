@@ -12,13 +12,13 @@ import { StripeShop } from './stripe-shop.ts'
 
 const oneLamp = { lines: [{ line: 0, quantity: 1 }] }
 
-async function startPaid(): Promise<{ shop: StripeShop; payment: string }> {
-  const shop = await new StripeShop().start()
+async function startPaid({ hasOwnVoters = false } = {}): Promise<{ shop: StripeShop; payment: string }> {
+  const shop = await new StripeShop().start({ hasOwnVoters })
   return { shop, payment: await shop.pay() }
 }
 
 test('a refund is made once even if its response is lost, the primary dies and the key expires', async () => {
-  const { shop } = await startPaid()
+  const { shop } = await startPaid({ hasOwnVoters: true })
   shop.lose = ({ method }) =>
     shop.account.refunds.length > 0 ? 'request' : method === 'POST' ? 'response' : null
   await shop.refund('a', oneLamp)
@@ -38,7 +38,7 @@ test('a refund is made once even if its response is lost, the primary dies and t
 })
 
 test('the idempotency key prevents a second refund while Stripe does not list the first', async () => {
-  const { shop } = await startPaid()
+  const { shop } = await startPaid({ hasOwnVoters: true })
   const empty = { status: 200, body: { object: 'list', data: [], has_more: false } }
   shop.account.intercept = ({ method }) => (method === 'GET' ? empty : undefined)
   shop.lose = ({ method }) => (method === 'POST' ? 'response' : null)
@@ -51,7 +51,7 @@ test('the idempotency key prevents a second refund while Stripe does not list th
 })
 
 test('a reference refunds once, though one attempt read the order before its payment at Stripe', async () => {
-  const { shop } = await startPaid()
+  const { shop } = await startPaid({ hasOwnVoters: true })
   const { log } = shop.node.parts
   await shop.refund('a', { amount: 300 })
   await shop.settle()
@@ -109,7 +109,8 @@ test('a refund spans several payments, and leaves the part of a transfer due', a
 test.for(['refused', 'pending', 'succeeded'] as const)(
   'a refund that was %s and fails is due again',
   async (first) => {
-    const { shop } = await startPaid()
+    // One case shows that a non-voter can wait for the responses.
+    const { shop } = await startPaid({ hasOwnVoters: first === 'refused' })
     const { account } = shop
     if (first === 'pending') account.refundStatus = first
     if (first === 'refused')

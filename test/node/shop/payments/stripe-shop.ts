@@ -22,18 +22,18 @@ export const page = {
   unpaidUrl: 'https://shop.example/unpaid',
 }
 
-/**
- * A cluster with three voters, a non-voter, Stripe, and one order of two lamps for 2,000 that must be paid in
- * an hour.
- */
+/** A cluster with Stripe, and one order of two lamps for 2,000 that must be paid in an hour. */
 export class StripeShop extends StripeConnection {
   cluster!: SimulatedCluster
   id!: OrderId
   /** The gateways besides Stripe. */
   others: readonly GatewayPort[] = []
 
-  /** Without `hasOwnVoters`, the cluster is one node, which is several times faster. */
-  async start({ hasOwnVoters = true } = {}): Promise<this> {
+  /**
+   * Starts one node, or with `hasOwnVoters` a non-voter and three voters. Four nodes take several times as
+   * long, so use them only for a rule that involves more than one node.
+   */
+  async start({ hasOwnVoters = false } = {}): Promise<this> {
     await this.gateway.load()
     this.account.nowMs = () => wallStartMs + (this.cluster?.scheduler.nowMs ?? 0)
     this.cluster = await stockedCluster(1, {
@@ -69,7 +69,7 @@ export class StripeShop extends StripeConnection {
     return (await this.cluster.run(this.node.api.orders.list(query))).items.map(({ id }) => id)
   }
 
-  /** The non-voter, which takes all requests. */
+  /** The node that takes all requests. With `hasOwnVoters`, this node is the non-voter. */
   get node(): Host {
     return this.cluster.hosts[0]!
   }
@@ -130,10 +130,17 @@ export class StripeShop extends StripeConnection {
     return await this.cluster.run(this.node.api.gateways.status())
   }
 
-  /** Waits for up to six virtual minutes, which is longer than any polling interval. */
+  /**
+   * Waits for up to six virtual minutes, which is longer than any polling interval. After ten seconds, checks
+   * `condition` only once a second, because most conditions read the order from the database.
+   */
   async waitFor(condition: () => boolean): Promise<void> {
-    if (!(await this.cluster.until(condition, 360_000)))
-      throw new Error(`timed out at: ${this.steps.join(', ')}`)
+    const endMs = this.cluster.nowMs + 360_000
+    if (await this.cluster.until(condition, 10_000)) return
+    while (!condition()) {
+      if (this.cluster.nowMs >= endMs) throw new Error(`timed out at: ${this.steps.join(', ')}`)
+      await this.cluster.runFor(1_000)
+    }
   }
 
   /** Waits until the primary has nothing left to ask Stripe about. */

@@ -28,7 +28,7 @@ test.each([true, false])('a revoked key is found without an order (events: %s)',
 })
 
 test('an outage is a trouble until the provider is back', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.lose = () => 'request'
   await expectKinds(shop.cluster, ['gateway-down'])
   shop.lose = () => null
@@ -36,7 +36,7 @@ test('an outage is a trouble until the provider is back', async () => {
 })
 
 test('a blocked account stays a trouble when the node that has found it restarts', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   shop.account.intercept = ({ method }) =>
     method === 'POST' ? errorResponse(400, 'account_invalid', 'blocked') : undefined
   await expect(shop.checkOut()).rejects.toThrow('blocked')
@@ -82,7 +82,7 @@ test('a provider that rejects the shop’s return URLs is a trouble', async () =
 })
 
 test('a voter that lacks the gateway of an open payment is a trouble until that has ended', async () => {
-  const shop = await new StripeShop().start()
+  const shop = await new StripeShop().start({ hasOwnVoters: true })
   const url = await shop.checkOut()
   const voter = shop.cluster.hosts.findLast((host) => host !== shop.cluster.primary)!
   voter.ports = { ...voter.ports, gatewayPorts: [] }
@@ -94,7 +94,7 @@ test('a voter that lacks the gateway of an open payment is a trouble until that 
 })
 
 test('a clone that is on hold sends no request to the provider', async () => {
-  const shop = await new StripeShop().start({ hasOwnVoters: false })
+  const shop = await new StripeShop().start()
   const { node } = shop
   let requestCount = 0
   node.kill()

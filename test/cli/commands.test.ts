@@ -9,12 +9,13 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
 import type { CommandResult } from '../../cli/command.ts'
 import { loadCommand, loadCommands } from '../../cli/commands.ts'
 import { CliError } from '../../cli/errors.ts'
 import { saveFile } from '../../cli/files.ts'
+import { slowPollIntervalMs } from '../../cli/wait.ts'
 import { parseCommandLine } from '../../node/process/flags/command-line.ts'
 import { processHeap } from '../../node/process/runtime/idle-gc.ts'
 import { listenLocally } from '../fixtures/listen.ts'
@@ -30,6 +31,7 @@ import {
 import { waitTimeoutMs } from '../fixtures/simulated-cluster.ts'
 import { souk as program } from '../fixtures/souk.ts'
 import { replace, variant } from '../fixtures/stores.ts'
+import { shortenPauses } from '../fixtures/timers.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'souk-commands-'))
 const file = (name: string): string => join(directory, name)
@@ -42,6 +44,7 @@ beforeAll(async () => {
   url = `http://127.0.0.1:${(await listenLocally(shop.app.app)).port}`
   writeFileSync(file('token'), `${adminToken}\n`)
 })
+beforeEach(() => shortenPauses(slowPollIntervalMs))
 afterAll(async () => {
   await shop.close()
   rmSync(directory, { recursive: true })
@@ -106,10 +109,11 @@ test('remove and drain wait until every other member has the images', async () =
   slow.images.writing = () => resume.promise
   void cluster.host('n2').api.images.add([{ width: 1, height: 1, bytes: new Uint8Array(1) }])
   await vi.waitFor(() => expect(api.cluster.view().fetching).toEqual(['n3']), waitTimeoutMs)
-  await expect(souk('drain', 'n2', '--wait', '0s', ...there)).rejects.toThrow('is still being copied to n3')
+  // `remove` comes first, because it would wait 15 seconds for the HTTP port of a node that drains.
   await expect(souk('remove', 'n2', '--wait', '0s', ...there)).rejects.toThrow(
     'n3 (images: 1 of 1 left). It is still a member',
   )
+  await expect(souk('drain', 'n2', '--wait', '0s', ...there)).rejects.toThrow('is still being copied to n3')
   resume.resolve()
   expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 is drained.')
 })

@@ -54,7 +54,9 @@ const startWatched = async (): Promise<TestShop> => {
     stripe: stripe.gateway,
     backup: { bucket },
   })
-  await vi.waitFor(() => expect(shop.app.node.cluster.view().backup?.copiedAt).toBeTruthy(), waitMs)
+  await shop.cluster.poll('the bucket has a copy', () =>
+    Boolean(shop.app.node.cluster.view().backup?.copiedAt),
+  )
   buckets.set(shop, bucket)
   stripes.set(shop, stripe)
   return shop
@@ -69,6 +71,12 @@ const waitMs = 30_000
 async function scrape({ app }: TestShop): Promise<Series[]> {
   const { text } = await fetchFrom(app, '/metrics')
   return [...parseSeries(text), { name: 'up', labels: { job: 'souk' }, value: 1 }]
+}
+
+/** Simulates two seconds at full speed before a scrape, because some troubles take a minute to show. */
+async function scrapeLater(shop: TestShop): Promise<Series[]> {
+  await shop.cluster.runFor(2_000)
+  return await scrape(shop)
 }
 
 const killAllButFirst = (shop: TestShop): void => shop.cluster.hosts.slice(1).forEach((host) => host.kill())
@@ -244,11 +252,11 @@ describe('alerts', () => {
       await causes[rule.alert]?.(shop)
       await vi.waitFor(
         async () => {
-          const readings = { before, now: await scrape(shop) }
+          const readings = { before, now: await scrapeLater(shop) }
           expect(isTrue(rule.expr, readings)).toBe(true)
           raised.set(rule, readings)
         },
-        { timeout: waitMs },
+        { timeout: waitMs, interval: 1 },
       )
     },
   )
@@ -258,11 +266,13 @@ describe('alerts', () => {
     { tags: 'scale' },
     async (kind, cause) => {
       const shop = await startWatched()
-      const count = async () =>
-        findHighest(select(await scrape(shop), { name: 'souk_troubles', labels: { kind } }))
-      await expect.poll(count).toBe(0)
+      const count = (series: Series[]) =>
+        findHighest(select(series, { name: 'souk_troubles', labels: { kind } }))
+      await expect.poll(async () => count(await scrape(shop))).toBe(0)
       await cause(shop)
-      await expect.poll(count, { timeout: waitMs }).toBeGreaterThan(0)
+      await expect
+        .poll(async () => count(await scrapeLater(shop)), { timeout: waitMs, interval: 1 })
+        .toBeGreaterThan(0)
     },
   )
 

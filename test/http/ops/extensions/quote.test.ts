@@ -11,6 +11,7 @@ import { configure, putCode, shippingRate } from '../../../fixtures/checkout.ts'
 import { install, installExport } from '../../../fixtures/extensions.ts'
 import { addCourse, asAdmin, fetchFrom, stockedShop, type ShopOptions } from '../../../fixtures/shop.ts'
 import { ada, Shopper } from '../../../fixtures/shopper.ts'
+import { watchTimers } from '../../../fixtures/timers.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { contact, mailingShop, readMails } from '../../shop/mail/mailbox.ts'
 import { callAdmin, editOrder, newBuyer } from './buyer.ts'
@@ -97,9 +98,14 @@ test('a hook that fails leaves the merchant’s rates, is a trouble, and never s
     { replacesRates: true },
     { taxExemption: true },
   ]
-  const nonsense = [...prices, ...others, { shipping: [{ ...air, name: ' ' }] }, new Promise(() => {})]
+  const timers = watchTimers()
+  const pending = new Promise(() => {})
+  const nonsense = [...prices, ...others, { shipping: [{ ...air, name: ' ' }] }, pending]
   for (const result of nonsense) {
-    hook.mockReturnValueOnce(result as never)
+    hook.mockImplementationOnce(() => {
+      if (result === pending) setImmediate(() => timers.expire(3_000))
+      return result as never
+    })
     expect(await buyer.quote()).toMatchObject({
       total: { amount: 5_890 },
       shippingOptions: [{ name: 'Standard' }, { name: 'Express' }],

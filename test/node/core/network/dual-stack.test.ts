@@ -8,7 +8,9 @@ import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { DnsResolver, type Lookup } from '../../../../node/core/network/address.ts'
+import { dialTimeoutMs } from '../../../../node/core/network/libp2p-node.ts'
 import { findListenHosts } from '../../../../node/core/network/listen.ts'
+import { watchTimers } from '../../../fixtures/timers.ts'
 import { needs } from '../../../harness/requirements.ts'
 import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 
@@ -58,6 +60,8 @@ describe('with IPv6', needs({ name: 'IPv6', isMet: hasIPv6, remedy: null }), () 
     await once(silent.listen(port, '127.0.0.1'), 'listening')
     const { id } = await fixture.node({ listen: `[::1]:${port}` })
     const { transport } = await fixture.node({ lookUp })
+    const timers = watchTimers()
+    silent.once('connection', () => timers.expire(dialTimeoutMs))
     transport.setPeers([{ id, p2p: `dual.test:${port}` }])
     await fixture.until(() => transport.connected().length === 1, 'it is connected')
     expect(transport.connected()[0]?.id).toBe(id)

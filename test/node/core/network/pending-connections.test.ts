@@ -14,6 +14,7 @@ import { parseAddress, toMultiaddr } from '../../../../node/core/network/address
 import { encodeFrame, type Frame } from '../../../../node/core/network/frames.ts'
 import { unauthenticatedConnectionsMax } from '../../../../node/core/network/libp2p-node.ts'
 import { PendingConnections } from '../../../../node/core/network/pending-connections.ts'
+import { watchTimers } from '../../../fixtures/timers.ts'
 import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import { RawLane, RawPeer } from './raw-peer.ts'
 import { clusterA, buildHello, introduce, type TestNode } from './transport-fixture.ts'
@@ -107,6 +108,7 @@ describe('unauthenticated connections', () => {
   }
 
   test('are limited in number and duration, and lock out no member', async () => {
+    const timers = watchTimers()
     for (let count = 0; count < unauthenticatedConnectionsMax * 3; count += 1) knock()
     await fixture.until(() => sockets.size <= unauthenticatedConnectionsMax, 'the first give way')
     const other = await fixture.node()
@@ -115,7 +117,11 @@ describe('unauthenticated connections', () => {
       knock()
       return other.transport.connected().length === 1
     }, 'a member gets in while they go on')
-    await fixture.until(() => sockets.size === 0, 'all are sent away')
+    await fixture.until(() => {
+      // A connection has four seconds to set up its encryption.
+      timers.expire(4_000)
+      return sockets.size === 0
+    }, 'all are sent away')
     expect(member.transport.connected()).toHaveLength(1)
   })
 

@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { createAcmeClient } from '../../../../node/process/https/acme.ts'
 import { startServer } from '../../../fixtures/local-server.ts'
+import { watchTimers } from '../../../fixtures/timers.ts'
 import { needs, program } from '../../../harness/requirements.ts'
 
 /** Orders from a CA that has a directory and nonces, and passes the signed requests to `handle`. */
@@ -56,7 +57,12 @@ test('a redirect is not followed', async () => {
 
 test('the request to a CA that does not respond is aborted', async () => {
   const closed = vi.fn<() => void>()
-  expect(await order(({ socket }) => socket.on('close', closed), 2_000)).toMatchObject({
+  const timers = watchTimers()
+  const failure = await order(({ socket }) => {
+    socket.on('close', closed)
+    timers.expire(2_000)
+  }, 2_000)
+  expect(failure).toMatchObject({
     error: 'no response within 2 seconds',
   })
   await vi.waitFor(() => expect(closed).toHaveBeenCalled(), 20_000)

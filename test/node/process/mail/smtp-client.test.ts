@@ -12,6 +12,7 @@ import { createSmtpClient } from '../../../../node/process/mail/smtp-client.ts'
 import { parseSmtpUrl } from '../../../../node/process/mail/smtp-url.ts'
 import { makeCertificate } from '../../../fixtures/certificate.ts'
 import { TestSmtpServer } from '../../../fixtures/smtp-server.ts'
+import { watchTimers } from '../../../fixtures/timers.ts'
 import { needs, program } from '../../../harness/requirements.ts'
 
 const parse = (url: string) => parseSmtpUrl(url, 'smtp-url')
@@ -30,7 +31,11 @@ const mail = {
 
 async function start(...options: ConstructorParameters<typeof TestSmtpServer>): Promise<TestSmtpServer> {
   const server = await new TestSmtpServer(...options).listen()
-  onTestFinished(() => server.close())
+  onTestFinished(async () => {
+    // Otherwise the server would wait for the client's idle connections.
+    server.disconnect()
+    await server.close()
+  })
   return server
 }
 
@@ -87,9 +92,15 @@ test('reuses a connection, and replaces one that the server has dropped or refus
 
 test('closes its connections at rest', { tags: 'scale' }, async () => {
   const server = await start()
+  const timers = watchTimers()
   await createSmtpClient(parse(server.url)).send(mail)
   expect(server.openCount).toBe(1)
-  await expect.poll(() => server.openCount).toBe(0)
+  await expect
+    .poll(() => {
+      timers.expire(5_000)
+      return server.openCount
+    })
+    .toBe(0)
 })
 
 test('logs in to a local server that takes a password only over TLS', async () => {

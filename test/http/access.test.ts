@@ -9,11 +9,13 @@ import { problemKinds } from '../../http/core/routes/problems.ts'
 import { importSizeBytesMax } from '../../http/shop/imports/limits.ts'
 import { errorCodes, SoukError } from '../../node/util/errors.ts'
 import { listenLocally } from '../fixtures/listen.ts'
-import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, shareStockedShop, startShop, stockedShop } from '../fixtures/shop.ts'
+
+const getShop = shareStockedShop()
 
 describe('problems', () => {
   test.each(errorCodes)('%s has a page', async (code) => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const page = await fetchFrom(app, `/problems/${code}`)
     expect(page.status).toBe(200)
     expect(page.text).toContain(problemKinds[code].title)
@@ -50,7 +52,7 @@ describe('problems', () => {
   })
 
   test('404 and 405, with Allow', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     for (const path of [
       '/nothing',
       '/api/nothing',
@@ -122,7 +124,7 @@ describe('bodies', () => {
     ['a string', '"x"'],
   ]
   test.each(bad)('%s is 400', async (_name, body) => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { token } = await guest(app)
     const response = await fetchFrom(app, '/api/cart/items', {
       method: 'POST',
@@ -135,13 +137,13 @@ describe('bodies', () => {
   })
 
   test('invalid UTF-8 is 400', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const body = new Uint8Array([0x7b, 0xff, 0x7d])
     expect((await fetchFrom(app, '/api/session', { body, type: 'application/json' })).status).toBe(400)
   })
 
   test('a body is limited to 64 kB', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const body = `{"x":"${'a'.repeat(64 * 1024)}"}`
     const response = await fetchFrom(app, '/api/session', { body, type: 'application/json' })
     expect(response.status).toBe(413)
@@ -152,7 +154,7 @@ describe('bodies', () => {
   })
 
   test('other content types are 415; none is needed without a body', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'application/jsonx'])
       expect((await fetchFrom(app, '/api/session', { body: '{}', type })).status).toBe(415)
     expect(
@@ -244,7 +246,7 @@ describe('the cluster', () => {
   })
 
   test('the OpenAPI document names every route of the contract', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { json } = await fetchFrom(app, '/openapi.json')
     expect(json['openapi']).toBe('3.1.0')
     const routes = Object.entries(json['paths'] ?? {}).flatMap(([path, methods]) =>
@@ -299,7 +301,7 @@ describe('the cluster', () => {
   })
 
   test('every response has the node name and the catalog version', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const paths = ['/', '/cart', '/assets/shop.css', '/drawings/x.svg', '/docs', '/openapi.json', '/metrics']
     for (const path of [
       ...paths,
@@ -318,7 +320,7 @@ describe('the cluster', () => {
 })
 
 test('a client that disconnects in the middle of its body causes no server error', async () => {
-  const { app } = await stockedShop()
+  const { app } = getShop()
   const broken = new ReadableStream<Uint8Array>({
     pull: (controller) => controller.error(Object.assign(new Error('aborted'), { code: 'ECONNRESET' })),
   })

@@ -3,21 +3,23 @@
  * browser.
  */
 
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { listenLocally } from '../../../fixtures/listen.ts'
-import { stockedShop } from '../../../fixtures/shop.ts'
+import { shareStockedShop } from '../../../fixtures/shop.ts'
 
 const origin = 'https://store.example'
 const preflight = { 'access-control-request-method': 'POST' }
 
-async function listening(): Promise<(path: string, init?: RequestInit) => Promise<Response>> {
-  const { app } = await stockedShop({ http: { corsOrigins: [origin] } })
-  const { port } = await listenLocally(app.app)
-  return async (path, init) => await fetch(`http://127.0.0.1:${port}${path}`, init)
-}
+const getShop = shareStockedShop({ http: { corsOrigins: [origin] } })
+let port: number
+
+beforeAll(async () => {
+  port = (await listenLocally(getShop().app.app)).port
+})
+
+const get = (path: string, init?: RequestInit) => fetch(`http://127.0.0.1:${port}${path}`, init)
 
 test('an allowed origin passes the preflight and can read the exposed headers, without cookies', async () => {
-  const get = await listening()
   const response = await get('/api/cart/items', { method: 'OPTIONS', headers: { origin, ...preflight } })
   expect(response.status).toBe(204)
   expect(response.headers.get('access-control-allow-origin')).toEqual(origin)
@@ -32,7 +34,6 @@ test('an allowed origin passes the preflight and can read the exposed headers, w
 })
 
 test('the preflight succeeds for every store endpoint', async () => {
-  const get = await listening()
   const { paths } = (await (await get('/openapi.json')).json()) as { paths: object }
   const forShoppers = Object.keys(paths).filter((path) => /^\/api\/(?!admin|cluster)/.test(path))
   expect(forShoppers).toContain('/api/password-resets/finish')
@@ -50,7 +51,6 @@ test.each([
   ['the cluster', origin, '/api/cluster'],
   ['pages', origin, '/cart'],
 ])('CORS is denied for %s', async (_, from, path) => {
-  const get = await listening()
   const response = await get(path, { method: 'OPTIONS', headers: { origin: from, ...preflight } })
   const read = await get(path, { headers: { origin: from } })
   for (const { headers } of [response, read]) expect(headers.has('access-control-allow-origin')).toBe(false)

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, lamp, shareStockedShop, stockedShop } from '../../../fixtures/shop.ts'
+
+const getShop = shareStockedShop()
 
 describe('the catalog', () => {
   test('lists complete active products, with total, version and both Souk headers', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { status, json, headers } = await fetchFrom(app, '/api/products')
     expect(status).toBe(200)
     expect(json['items']?.map((product) => product['handle'])).toEqual(['lamp', 'shirt'])
@@ -20,7 +22,7 @@ describe('the catalog', () => {
   })
 
   test('filters, sorts and paginates', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const handles = async (query: string) => {
       const { json } = await fetchFrom(app, `/api/products?${query}`)
       return json['items']?.map((product) => product['handle'])
@@ -41,7 +43,7 @@ describe('the catalog', () => {
   })
 
   test('returns facets on request', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { json } = await fetchFrom(app, '/api/products?facets=true&vendor=Loom%20Street')
     expect(json['facets']).toMatchObject({
       category: [{ count: 1 }],
@@ -72,7 +74,7 @@ describe('the catalog', () => {
     'cursor=nonsense',
     'q=%00',
   ])('rejects %s', async (query) => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { status, json, headers } = await fetchFrom(app, `/api/products?${query}`)
     expect(status).toBe(400)
     expect(json).toMatchObject({ type: '/problems/invalid-request', status: 400 })
@@ -80,7 +82,7 @@ describe('the catalog', () => {
   })
 
   test('returns a product with its ETag, and 304 if it is unchanged', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { status, headers, json } = await fetchFrom(app, '/api/products/shirt')
     expect(status).toBe(200)
     expect(headers.get('etag')).toBe('"1"')
@@ -108,7 +110,7 @@ describe('the catalog', () => {
   })
 
   test('counts categories, and responds to HEAD without a body', async () => {
-    const { app } = await stockedShop()
+    const { app } = getShop()
     const { json } = await fetchFrom(app, '/api/categories')
     expect(json).toEqual({
       items: [

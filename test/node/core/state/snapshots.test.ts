@@ -61,13 +61,15 @@ async function readAllBytes(making: Promise<SnapshotSource>): Promise<Buffer> {
 
 // Each job on a file starts a worker thread.
 describe.each(pairs.slice(0, 2))('a snapshot, %s', (_name, from, to) => {
-  defineTests(from, to)
+  defineTransferTests(from, to)
+  defineRuleTests(from, to)
 })
 describe.each(pairs.slice(2))('a snapshot, %s', { tags: 'scale' }, (_name, from, to) => {
-  defineTests(from, to)
+  defineTransferTests(from, to)
 })
 
-function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
+/** Defines the tests that show that the receiver reads what the sender writes. */
+function defineTransferTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
   test('full: everything, and the log goes on from there', async () => {
     const from = busyShop(makeFrom())
     const toBackend = makeTo()
@@ -116,7 +118,10 @@ function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBacken
     expect(to.shop.orders.state().count).toBe(0)
     expect(to.shop.lists.page({ category: 'lights', sort: 'title', limit: 5 }).total).toBe(1)
   })
+}
 
+/** Defines the tests of rules that the sender or the receiver keeps alone, whatever the other's backend. */
+function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
   test('excludes writes made while it is read', async () => {
     const from = busyShop(makeFrom())
     const source = await from.stores.shop.snapshot('full')

@@ -1,8 +1,10 @@
 // @module-tag scale
 
+import { DomUtils, parseDocument } from 'htmlparser2'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import { toPixelFile, withPixelLogos } from '../../../../../http/core/ui/theme/logo.ts'
+import { findUnsupported } from '../../../../../http/core/ui/theme/svg-support.ts'
 import {
   createBrowserOnlyContents,
   isRed,
@@ -37,14 +39,42 @@ test('a logo that draws nothing is refused at its field, unless the shop has it 
   expect(await withPixelLogos(logos, logos)).toEqual(logos)
 })
 
-test.for(Object.entries(redContents))('%s keeps its color', async ([, content]) => {
+const hasStyleSheet = ([, content]: [string, string]): boolean => content.includes('<style>')
+
+test.for(Object.entries(redContents).filter(hasStyleSheet))('%s keeps its color', async ([, content]) => {
   expect(await isRed(await toPixelFile(toSvgLogo(toSvg('', content))))).toBe(true)
 })
 
-test.for(Object.entries(await createBrowserOnlyContents()))(
-  '%s is refused by name',
+// Each drawing starts a process, so the shapes that can't affect each other are stripes of one logo.
+test('shapes without a style sheet keep their colors', async () => {
+  const shapes = Object.entries(redContents).filter((entry) => !hasStyleSheet(entry))
+  const stripes = shapes.map(
+    ([, content], index) =>
+      `<g transform="scale(${1 / shapes.length} 1) translate(${90 * index})">${content}</g>`,
+  )
+  const image = await draw(stripes.join(''))
+  const size = await image.metadata()
+  const width = Math.floor(size.width / shapes.length)
+  for (const [index, [name]] of shapes.entries()) {
+    const stripe = image.clone().extract({ left: index * width, top: 0, width, height: size.height })
+    expect(await isRed(await stripe.toBuffer()), name).toBe(true)
+  }
+})
+
+const browserOnly = Object.entries(await createBrowserOnlyContents())
+/** Only the drawing process has the renderer and the font that find these parts. */
+const needsProcess = ([part]: [string, string]): boolean => ['oklch', 'color-mix', '窯'].includes(part)
+
+test.for(browserOnly.filter(needsProcess))('%s is refused by name', async ([part, content]) => {
+  await expect(withPixelLogos({ logo: toSvgLogo(toSvg('', content)) }, {})).rejects.toThrow(part)
+})
+
+test.for(browserOnly.filter((entry) => !needsProcess(entry)))(
+  '%s is unsupported',
   async ([part, content]) => {
-    await expect(withPixelLogos({ logo: toSvgLogo(toSvg('', content)) }, {})).rejects.toThrow(part)
+    const { children } = parseDocument(toSvg('', content), { xmlMode: true })
+    const elements = DomUtils.findAll(() => true, children)
+    expect(await findUnsupported(elements, 'unused.ttf')).toContain(part)
   },
 )
 

@@ -103,9 +103,8 @@ test('the image has every file of the program', () => {
   expect(needed.length).toBeGreaterThan(100)
   const scripts = ['scripts/package/main.ts', 'scripts/with-node', 'scripts/node/check.cjs']
   expect([...needed, ...scripts].filter((path) => !isKept(path))).toEqual([])
-  expect(kept.filter((one) => !repositoryFiles().some((path) => `${path}/`.startsWith(`${one}/`)))).toEqual(
-    [],
-  )
+  const files = repositoryFiles()
+  expect(kept.filter((one) => !files.some((path) => `${path}/`.startsWith(`${one}/`)))).toEqual([])
 })
 
 test('the service may write to the backup directory that the guide uses', () => {

@@ -163,22 +163,24 @@ describe('an import as a job', () => {
         if (batches === 3) throw new SoukError('disk-full', 'no room')
         return await change(...given)
       }
+      // Even the smaller file has a batch that the failed import never sends.
+      const count = cases(10, 5) * importBatchProductsMax
       const key = { 'idempotency-key': 'k' }
-      const failed = await load(csv(1_000), '', key, one)
+      const failed = await load(csv(count), '', key, one)
       expect(failed.status).toBe(504)
       expect(failed.json['type']).toBe('/problems/outcome-unknown')
       // The batches before the failure, plus the batches in flight.
       const sent = 1 + importBatchesInFlightMax
       expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)
-      const done = await load(csv(1_000), '', key, other)
-      const catalogVersion = 1_000 / importBatchProductsMax
-      expect(done.json).toMatchObject({ created: 1_000, updated: 0, catalogVersion })
-      expect((await load(csv(1_000), '', key, one)).json).toEqual(done.json)
+      const done = await load(csv(count), '', key, other)
+      const catalogVersion = count / importBatchProductsMax
+      expect(done.json).toMatchObject({ created: count, updated: 0, catalogVersion })
+      expect((await load(csv(count), '', key, one)).json).toEqual(done.json)
       expect(one.node.catalog.version()).toBe(catalogVersion)
       // A different file with the same key is a new import, and so is any request without a key.
-      expect((await load(csv(1_000, '2'), '', key, other)).json).toMatchObject({ updated: 1_000 })
-      expect((await load(csv(1_000))).json).toMatchObject({ updated: 1_000 })
-      expect((await load(csv(1_000))).json).toMatchObject({ unchanged: 1_000 })
+      expect((await load(csv(count, '2'), '', key, other)).json).toMatchObject({ updated: count })
+      expect((await load(csv(count))).json).toMatchObject({ updated: count })
+      expect((await load(csv(count))).json).toMatchObject({ unchanged: count })
     },
   )
 })

@@ -78,7 +78,7 @@ test(
 )
 
 test('after the faults end, all nodes converge on one home server', { tags: 'scale' }, async () => {
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+  for (let seed = firstSeed; seed < firstSeed + cases(40); seed += 1) {
     const cluster = await stockedCluster(5, { seed })
     const user = await confuse(cluster, seed)
     cluster.heal()

@@ -104,7 +104,7 @@ describe('consistency checks', () => {
     await cluster.run(changeCatalog(primary))
     await cluster.waitFor('another one is primary', () => others.includes(cluster.primary as Host))
     await cluster.waitFor('it is repaired', () => accountsDigest(primary) === emptyDigest)
-    await cluster.waitFor('it goes on', () => primary.api.cluster.view().halted === null)
+    await cluster.poll('it goes on', () => primary.api.cluster.view().halted === null)
     expect(others.map((host) => counter(host, 'state_divergences_total'))).toEqual([0, 0])
     await checksPass(cluster)
   })

@@ -36,7 +36,7 @@ test.each([
     const { survivor, lost } = loseMajority(cluster, dark)
     const sentence = `Orders are waiting: 1 of 3 voters is alive. Start ${lost[0]?.name} or ${lost[1]?.name}.`
     for (const host of [survivor, member])
-      await cluster.waitFor(`${host.name} knows`, () => getSummary(host) === sentence)
+      await cluster.poll(`${host.name} knows`, () => getSummary(host) === sentence)
     await cluster.runFor(30_000)
     for (const host of [survivor, member]) {
       expect(findLogLines(cluster, host, 'error: ')).toEqual([expect.stringContaining(sentence)])

@@ -390,7 +390,7 @@ test(
     node.kill()
     node.start()
     away.start()
-    await cluster.waitFor('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
+    await cluster.poll('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
   },
 )
 

@@ -20,7 +20,7 @@ test('a new member whose snapshot never comes pulls more versions than fit in a 
   const newcomer = cluster.addHost()
   const { metrics, primaryTracker } = newcomer.start().replica.parts
   vi.spyOn(primaryTracker, 'receive').mockReturnValue()
-  await cluster.runFor(0.9 * fullSnapshotWaitMsMax)
+  await cluster.fastForward(0.9 * fullSnapshotWaitMsMax)
   expect(metrics.value('catalog_pulls_total')).toBe(0)
   const has = (): boolean => newcomer.incarnation?.replica.parts.catalogReplicator.state().version === version
   await cluster.waitFor('the newcomer has them all', has)

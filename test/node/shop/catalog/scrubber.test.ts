@@ -74,7 +74,7 @@ describe('a corrupt catalog', () => {
     const { primary } = await settle(cluster, 3)
     await restart(cluster, primary, () => corruptRow(primary))
     await cluster.waitFor('it is repaired', () => count(primary, 'catalog_repairs_total') === 1)
-    await cluster.waitFor('it is well', () => problem(primary) === null && rowsMatchDigest(primary))
+    await cluster.poll('it is well', () => problem(primary) === null && rowsMatchDigest(primary))
     const version = await cluster.run(changeCatalog(cluster.primary as Host))
     await cluster.waitFor('it follows', () => primary.api.catalog.version() === version)
     expect(rowsMatchDigest(primary)).toBe(true)
@@ -94,7 +94,7 @@ describe('a corrupt catalog', () => {
     }
     await cluster.waitFor('it has stopped applying', () => victim.parts.raftDriver.halted !== null)
     expect(count(victim, 'catalog_repairs_total')).toBe(0)
-    await cluster.waitFor('it is well', () => problem(victim) === null && rowsMatchDigest(victim))
+    await cluster.poll('it is well', () => problem(victim) === null && rowsMatchDigest(victim))
     expect(count(victim, 'catalog_repairs_total')).toBe(1)
     expect(count(victim, 'catalog_alarms_total')).toBe(0)
   })
@@ -109,11 +109,11 @@ describe('a corrupt catalog', () => {
       const [victim] = others as [Host]
       await restart(cluster, victim, () => corruptRow(victim))
       await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
-      await cluster.waitFor('it is well', () => problem(victim) === null)
+      await cluster.poll('it is well', () => problem(victim) === null)
       corruptRow(victim)
       victim.parts.catalogReplicator.scrubber.suspect()
       await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
-      await cluster.runFor(120_000)
+      await cluster.fastForward(120_000)
       expect(count(victim, 'catalog_repairs_total')).toBe(1)
       expect(rowsMatchDigest(victim)).toBe(false)
       expect(problem(victim)).toContain('restart the node to retry')
@@ -125,13 +125,13 @@ describe('a corrupt catalog', () => {
     cluster.mayLog = /do not match its digest/
     const { voters, others } = await settle(cluster, 3)
     // Simulates a common bug, long after the last scrub. One intact voter is not enough for a repair.
-    await cluster.runFor(60_000)
+    await cluster.fastForward(60_000)
     const damaged = [...voters.slice(1), ...others]
     for (const host of damaged) {
       corruptRow(host)
       host.parts.catalogReplicator.scrubber.suspect()
     }
-    await cluster.waitFor('all say so', () => damaged.every((host) => problem(host) !== null))
+    await cluster.poll('all say so', () => damaged.every((host) => problem(host) !== null))
     await cluster.runFor(60_000)
     expect(cluster.hosts.map((host) => count(host, 'catalog_repairs_total'))).toEqual([0, 0, 0, 0])
   })
@@ -160,7 +160,7 @@ describe('a corrupt catalog', () => {
     }
     await restart(cluster, victim, damage)
     await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
-    await cluster.waitFor('it is the same', () => {
+    await cluster.poll('it is the same', () => {
       const [own, theirs] = [victim, primary].map((host) => host.api.catalogReplicator.state().digest)
       return own === theirs && problem(victim) === null
     })

@@ -95,7 +95,7 @@ test('a new member reports a backlog until it has listed the images of its peers
   const deafUntilMs = cluster.nowMs + 2_000
   rpc.validate = (topic, message, from) =>
     topic === 'heartbeat' && cluster.nowMs < deafUntilMs ? 'ignore' : judge(topic, message, from)
-  await cluster.waitFor(
+  await cluster.poll(
     'it is settled',
     () => added.api.cluster.ready().ready && added.api.cluster.view().settled,
   )

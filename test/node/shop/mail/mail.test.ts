@@ -6,7 +6,7 @@
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
+import type { OrderId, Sku } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -133,10 +133,15 @@ test(
     await cluster.run(first(cluster).api.settings.update(mailSetting, () => unlimited))
     mailServer.refuse = ({ to }) =>
       to.endsWith('@full.test') ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
-    for (let count = 0; count < 260; count += 1) {
-      const id = await order(cluster, `${count}@full.test`)
-      await cluster.run(first(cluster).api.orders.change(id, { to: 'cancelled' }))
+    const { carts, orders } = first(cluster).api
+    const orderAndCancel = async (number: number): Promise<void> => {
+      const user = cluster.guest()
+      await carts.change(user, { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 })
+      const request = { key: 'k', hash: '*', contact: { email: `${number}@full.test` } }
+      await orders.change((await orders.place(user, request)).order.id, { to: 'cancelled' })
     }
+    for (let count = 0; count < 260; count += 20)
+      await cluster.run(Promise.all(Array.from({ length: 20 }, (_, index) => orderAndCancel(count + index))))
     const placed = await order(cluster)
     expect(await cluster.until(() => received(cluster).includes(placed), 20_000)).toBe(true)
     await cluster.runFor(2_000)

@@ -21,6 +21,7 @@ import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import { createStateMachine } from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
 import { Units } from '../../../sim/checkers/units.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
 import { computeOrdersDigest } from './digest.ts'
@@ -158,7 +159,7 @@ test(
   () => {
     const voter = createStateMachine()
     const states = new Set<OrderRecord['payment']>()
-    const orders = Array.from({ length: 400 }, (_, seed) => {
+    const orders = Array.from({ length: cases(400, 80) }, (_, seed) => {
       const random = seededRandom(seed)
       const order = new PricedOrder(voter, randomInput(random))
       const results: OrderRecord[] = []
@@ -194,9 +195,9 @@ type Case = Omit<TotalsInput, 'pricesIncludeTax'> & {
   expected: { refunds?: { taxes: object[]; total: number }[] }
 }
 const file = new URL('../../../cases/totals.json', import.meta.url)
-const { cases } = JSON.parse(readFileSync(file, 'utf8')) as { cases: Case[] }
+const { cases: totalsCases } = JSON.parse(readFileSync(file, 'utf8')) as { cases: Case[] }
 
-test.for(cases.filter(({ refunds }) => refunds !== undefined))(
+test.for(totalsCases.filter(({ refunds }) => refunds !== undefined))(
   'refunds $name',
   ({ prices, refunds = [], expected, ...input }) => {
     const order = new PricedOrder(createStateMachine(), { ...input, pricesIncludeTax: prices === 'gross' })

@@ -30,12 +30,12 @@ test('two restores of one backup see each other, until one of them stops', { tag
   // n3 learns of the sibling from the other members' heartbeats.
   cluster.cut(copy, cluster.host('n3'))
   copy.start()
-  await cluster.waitFor('all nodes see the other shop', () => cluster.hosts.every(seesSibling))
+  await cluster.poll('all nodes see the other shop', () => cluster.hosts.every(seesSibling))
   expect(sentence(cluster.host('n3'))).toBe(
     'A second shop with the same origin is running: n4 at http://n4.test.',
   )
   copy.kill()
-  await cluster.waitFor('all is well again', () =>
+  await cluster.poll('all is well again', () =>
     originals.every((host) => sentence(host) === 'The cluster is healthy.'),
   )
 })

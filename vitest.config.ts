@@ -2,9 +2,11 @@ import { defineConfig } from 'vitest/config'
 import { parseCLI } from 'vitest/node'
 import { withBundle } from './test/harness/bundle-setup.ts'
 import { Progress } from './test/harness/progress.ts'
-import { selectProjects, tags } from './test/harness/projects.ts'
+import { selectFiles, tags } from './test/harness/projects.ts'
 import { Reporter } from './test/harness/reporter.ts'
-import { isResumable, tier } from './test/harness/settings.ts'
+import { SlowFirstSequencer } from './test/harness/sequencer.ts'
+import { isResumable, shard, tier } from './test/harness/settings.ts'
+import { toSelection } from './test/harness/tiers.ts'
 
 /**
  * Node.js itself loads every file but the tests, as in production. That takes a quarter less CPU time than
@@ -12,6 +14,11 @@ import { isResumable, tier } from './test/harness/settings.ts'
  */
 const external = process.argv.includes('--coverage') ? [] : [/(?<!\.test|harness\/setup)\.ts$/]
 
+/** The timeout of each test and hook. It only ends a test that hangs, so it is far above what tests need. */
+const timeoutMs = 600_000
+
+const selection = toSelection(tier, shard)
+const filesByProject = Map.groupBy(selectFiles(selection), ({ project }) => project)
 const progress = isResumable
   ? new Progress(import.meta.dirname, parseCLI(['vitest', ...process.argv.slice(2)]).filter)
   : null
@@ -22,17 +29,18 @@ export default defineConfig({
     pool: 'forks',
     // A shared server would apply the `external` of one project to the others.
     sharedViteServer: false,
-    reporters: [new Reporter(), ...(progress === null ? [] : [progress])],
+    reporters: [new Reporter(selection), ...(progress === null ? [] : [progress])],
+    sequence: { sequencer: SlowFirstSequencer },
     silent: 'passed-only',
     coverage: {
       include: ['{cli,crdt,http,node}/**/*.ts'],
       reporter: ['text-summary', 'html'],
     },
-    projects: selectProjects(tier).map(
-      ({ name, files, group, workers, isIsolated, canMock, usesBundle, timeoutMs }) => ({
+    projects: [...filesByProject].map(
+      ([{ name, group, workers, isIsolated, canMock, usesBundle }, files]) => ({
         test: {
           name,
-          include: files,
+          include: files.map(({ path }) => path),
           exclude: [...(progress?.skipped ?? [])],
           setupFiles: ['test/harness/setup.ts'],
           ...(usesBundle ? withBundle : {}),

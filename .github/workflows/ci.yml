@@ -19,7 +19,7 @@ jobs:
   linux:
     name: Gate (Linux)
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     env:
       # The runner's stable Chrome. Its `chromium` is a development snapshot.
       SOUK_CHROMIUM: /usr/bin/google-chrome

@@ -22,9 +22,7 @@ jobs:
         # Each command prints how to replay a failure. All but the first take new seeds.
         include:
           - name: All tests
-            command: >-
-              .ci/install-programs --all && scripts/install-s3-servers && scripts/install-pebble &&
-              npm run test:all
+            command: scripts/install-s3-servers && scripts/install-pebble && npm run test:all
           - name: Soak
             command: npm run soak -- --minutes 240
           - name: Short chaos run

@@ -1,5 +1,3 @@
-// @module-tag clusters
-
 /** The console in a real browser at one node's own URL, while that node fails. */
 
 import { expect, test } from 'vitest'

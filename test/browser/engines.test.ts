@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** The purchase and the main admin pages in Firefox and WebKit. SOUK_SHOTS=DIR saves screenshots. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

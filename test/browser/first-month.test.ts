@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** A merchant's first month with a packer, on a desk and on a phone. All amounts are computed by hand. */
 
 import { readFileSync } from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** No form of the admin loses input in silence. */
 
 import type { BrowserContextOptions, Page } from 'playwright-core'

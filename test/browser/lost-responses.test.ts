@@ -1,4 +1,5 @@
 // @module-tag gate
+// @module-tag slow
 
 /**
  * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused

@@ -1,5 +1,3 @@
-// @module-tag clusters
-
 /**
  * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page,
  * no lost input, exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).

@@ -1,4 +1,4 @@
-// @module-tag quick
+// @module-tag gate
 // @module-tag sources
 
 /** Smoke test: one purchase in a real browser against a real node, as after the README's first command. */

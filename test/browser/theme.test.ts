@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** The theme in a browser: its presets, the names that `theme.css` relies on, the menu, and the editor. */
 
 import { readFileSync } from 'node:fs'

@@ -88,6 +88,7 @@ export function findShortfalls(history: History): string[] {
   if (history.run.minutes === null && !hasSoldUnderFaults) found.push('no order was confirmed under faults')
   if (!hasSucceeded(...cartChangeKinds)) found.push('no cart change succeeded')
   if (isLong && !hasSucceeded('order.place')) found.push('no order succeeded')
-  if (isLong && history.final('stock').every(({ sold }) => sold === 0)) found.push('no order took stock')
+  if (isLong && history.final('stock').every(({ sold }) => sold === 0))
+    found.push('no tracked unit is sold at the end')
   return [...found, ...findProviderShortfalls(history, isLong)]
 }

@@ -186,7 +186,7 @@ test('the event stream resumes on another node without duplicates', async () => 
   expect(sinces).toEqual(['2026-01-01T00:00:01.000Z'])
 })
 
-test('retries an import on the next node with the same idempotency key', { tags: 'scale' }, async () => {
+test('retries an import on the next node with the same idempotency key', async () => {
   const keys: unknown[] = []
   const taking =
     (job: (response: ServerResponse) => void): Handler =>

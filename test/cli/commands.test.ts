@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** CLI commands against nodes with the real HTTP app. */
 
 import { once } from 'node:events'
@@ -82,7 +80,7 @@ test('primary transfers the role to the named node', async () => {
   }
 })
 
-test('status, backup and restore fail fast if an image is unavailable', { tags: 'scale' }, async () => {
+test('status, backup and restore fail fast if an image is unavailable', async () => {
   const { app, cluster } = await startShop({ nodes: 1 })
   const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
@@ -134,42 +132,34 @@ test('log-level changes only the named node, even through another node', async (
   expect(level.json).toEqual({ level: 'debug' })
 })
 
-test(
-  'export and import round-trip the catalog, and a dry run lists each difference',
-  { tags: 'scale' },
-  async () => {
-    await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
-    const exported = await souk('export', '--to', file('all.csv'), '--json')
-    expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
-    expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
-    writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
-    const dry = await souk('import', file('new.csv'), '--dry-run')
-    expect(dry.text).toMatch(
-      new RegExp(
-        String.raw`lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n` +
-          '0 created, 1 updated, .* nothing was changed$',
-      ),
-    )
-    const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
-    expect(real.exitCode).toBe(0)
-    expect(real.json).toEqual(expect.objectContaining({ updated: 1, rejected: [] }))
-    expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
-  },
-)
+test('export and import round-trip the catalog, and a dry run lists each difference', async () => {
+  await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
+  const exported = await souk('export', '--to', file('all.csv'), '--json')
+  expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
+  expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
+  writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
+  const dry = await souk('import', file('new.csv'), '--dry-run')
+  expect(dry.text).toMatch(
+    new RegExp(
+      String.raw`lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n` +
+        '0 created, 1 updated, .* nothing was changed$',
+    ),
+  )
+  const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
+  expect(real.exitCode).toBe(0)
+  expect(real.json).toEqual(expect.objectContaining({ updated: 1, rejected: [] }))
+  expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
+})
 
-test(
-  'an import says where to watch the copying of images, unless it links to them',
-  { tags: 'scale' },
-  async () => {
-    const row = 'vase,Vase,5,https://old.example/vase.jpg'
-    writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
-    const { app } = await startShop()
-    const own = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
-    expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
-    expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
-    expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)
-  },
-)
+test('an import says where to watch the copying of images, unless it links to them', async () => {
+  const row = 'vase,Vase,5,https://old.example/vase.jpg'
+  writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
+  const { app } = await startShop()
+  const own = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
+  expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
+  expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
+  expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)
+})
 
 test('an import with an invalid line exits with 1 and reports the line', async () => {
   writeFileSync(file('bad.jsonl'), '{"handle":"x"}\n')
@@ -198,7 +188,7 @@ test('an interrupted download leaves the previous file intact', async () => {
   expect(existsSync(file('orders.csv.part'))).toBe(false)
 })
 
-test('a download survives garbage collection before it is read', { tags: 'scale' }, async () => {
+test('a download survives garbage collection before it is read', async () => {
   const client = new ClusterClient(url, file('token'))
   const { pieces } = await client.download('/api/admin/backup', waitTimeoutMs)
   // Finalizers run on a later event loop tick.
@@ -219,22 +209,18 @@ test('rejects or warns about input that would have no effect', async () => {
   )
 })
 
-test(
-  'an import reports its warnings and the variants that it keeps or deletes',
-  { tags: 'scale' },
-  async () => {
-    const head =
-      'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'
-    writeFileSync(file('jars.csv'), `${head}jar,,,,M,2\n`)
-    writeFileSync(file('jar.txt'), head)
-    expect((await souk('import', file('jars.csv'))).text).toMatch(
-      /^warning: .*video\.\n  1 product: jar\n1 created/,
-    )
-    expect((await souk('import', file('jar.txt'))).text).toContain('1 variant not in the file: kept')
-    const { text } = await souk('import', file('jar.txt'), '--delete-variants')
-    expect(text).toContain('1 variant not in the file: deleted')
-  },
-)
+test('an import reports its warnings and the variants that it keeps or deletes', async () => {
+  const head =
+    'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'
+  writeFileSync(file('jars.csv'), `${head}jar,,,,M,2\n`)
+  writeFileSync(file('jar.txt'), head)
+  expect((await souk('import', file('jars.csv'))).text).toMatch(
+    /^warning: .*video\.\n  1 product: jar\n1 created/,
+  )
+  expect((await souk('import', file('jar.txt'))).text).toContain('1 variant not in the file: kept')
+  const { text } = await souk('import', file('jar.txt'), '--delete-variants')
+  expect(text).toContain('1 variant not in the file: deleted')
+})
 
 test('a wrong token prints a hint about --admin-token-file', async () => {
   writeFileSync(file('wrong'), 'another-token')

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Compaction keeps the document of a busy cart small. */
 
 import { strict as assert } from 'node:assert'
@@ -81,7 +83,7 @@ function order(doc: CartDocument, id: OrderId): void {
 
 const reloads = cases(1_000, 300)
 
-test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`, { tags: 'scale' }, () => {
+test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`, () => {
   const { doc, rebases, peakSizeBytes } = simulateEdits(10 * reloads, reloads, 100)
   const rested = doc.compact({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
@@ -90,7 +92,7 @@ test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`,
   assert.ok(rebases > 10 && rebases < 400, figures)
 })
 
-test('a large cart accepts edits indefinitely, and is not full once emptied', { tags: 'scale' }, () => {
+test('a large cart accepts edits indefinitely, and is not full once emptied', () => {
   const writer = writerId(user, 'life', 0)
   let doc = CartDocument.create({ clientId: 1, lineage: 'lineage-0000' })
   let edits = 0
@@ -110,40 +112,36 @@ test('a large cart accepts edits indefinitely, and is not full once emptied', { 
   for (const variant of variants) change({ kind: 'add', variant, quantity: 1 })
 })
 
-test(
-  'replicas stay as small as the compacting home server, even when a few edits behind',
-  { tags: 'scale' },
-  () => {
-    const writer = writerId(user, 'home', 0)
-    let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
-    const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
-    let earlier: string[] = [home.contentHash()]
-    let rebases: number = 0
-    let peakSizeBytes: number = 0
-    for (let count = 0; count < 1_200; count += 1) {
-      const edit: CartEdit = {
-        kind: 'set',
-        variant: `SKU-${count % 12}` as VariantId,
-        quantity: 1 + (count % 7),
-      }
-      home.edit(edit, writer, requestKey(user, String(count), edit))
-      if (home.needsCompaction()) {
-        rebases += 1
-        home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
-      }
-      earlier = [home.contentHash(), ...earlier].slice(0, 8)
-      // Full states, as after a gap: one replica gets every third, the other every seventh.
-      for (const replica of replicas.filter((_, index) => count % [3, 7][index]! === 0)) {
-        replica.merge(home.encode())
-        assert.equal(replica.contentHash(), home.contentHash())
-        peakSizeBytes = Math.max(peakSizeBytes, replica.encode().byteLength)
-      }
+test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
+  const writer = writerId(user, 'home', 0)
+  let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
+  const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
+  let earlier: string[] = [home.contentHash()]
+  let rebases: number = 0
+  let peakSizeBytes: number = 0
+  for (let count = 0; count < 1_200; count += 1) {
+    const edit: CartEdit = {
+      kind: 'set',
+      variant: `SKU-${count % 12}` as VariantId,
+      quantity: 1 + (count % 7),
     }
-    const figures = `peak ${peakSizeBytes}, rebases ${rebases}`
-    assert.ok(peakSizeBytes < 2 * atRestSizeBytesMax, figures)
-    assert.ok(rebases > 2 && rebases < 40, figures)
-  },
-)
+    home.edit(edit, writer, requestKey(user, String(count), edit))
+    if (home.needsCompaction()) {
+      rebases += 1
+      home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
+    }
+    earlier = [home.contentHash(), ...earlier].slice(0, 8)
+    // Full states, as after a gap: one replica gets every third, the other every seventh.
+    for (const replica of replicas.filter((_, index) => count % [3, 7][index]! === 0)) {
+      replica.merge(home.encode())
+      assert.equal(replica.contentHash(), home.contentHash())
+      peakSizeBytes = Math.max(peakSizeBytes, replica.encode().byteLength)
+    }
+  }
+  const figures = `peak ${peakSizeBytes}, rebases ${rebases}`
+  assert.ok(peakSizeBytes < 2 * atRestSizeBytesMax, figures)
+  assert.ok(rebases > 2 && rebases < 40, figures)
+})
 
 test('the estimated size is never below the encoded one, and is exact after encoding', () => {
   const doc = CartDocument.create({ clientId: 1, lineage: 'estimates' })

@@ -73,7 +73,10 @@ async function scrape({ app }: TestShop): Promise<Series[]> {
   return [...parseSeries(text), { name: 'up', labels: { job: 'souk' }, value: 1 }]
 }
 
-/** Simulates two seconds at full speed before a scrape, because some troubles take a minute to show. */
+/**
+ * Advances virtual time by two seconds, and returns the metrics. Tests poll this function, and so quickly
+ * get through the minute that some troubles take to appear.
+ */
 async function scrapeLater(shop: TestShop): Promise<Series[]> {
   await shop.cluster.runFor(2_000)
   return await scrape(shop)
@@ -231,65 +234,49 @@ describe('alerts', () => {
     expect(rules.filter(({ expr }) => isTrue(expr, { before, now }))).toEqual([])
   })
 
-  test(
-    'SoukNodeUnreachable uses the up metric that Prometheus records for every target',
-    { tags: 'scale' },
-    () => {
-      const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
-      const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
-      expect(rule?.alert).toBe('SoukNodeUnreachable')
-      expect(rule?.expr).toBe('up{job="souk"} == 0')
-      raised.set(rule as Rule, { before: up(1), now: up(0) })
-    },
-  )
+  test('SoukNodeUnreachable uses the up metric that Prometheus records for every target', () => {
+    const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
+    const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
+    expect(rule?.alert).toBe('SoukNodeUnreachable')
+    expect(rule?.expr).toBe('up{job="souk"} == 0')
+    raised.set(rule as Rule, { before: up(1), now: up(0) })
+  })
 
-  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))(
-    '$alert',
-    { tags: 'scale' },
-    async (rule) => {
-      const shop = await startWatched()
-      const before = await scrape(shop)
-      await causes[rule.alert]?.(shop)
-      await vi.waitFor(
-        async () => {
-          const readings = { before, now: await scrapeLater(shop) }
-          expect(isTrue(rule.expr, readings)).toBe(true)
-          raised.set(rule, readings)
-        },
-        { timeout: waitMs, interval: 1 },
-      )
-    },
-  )
+  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))('$alert', async (rule) => {
+    const shop = await startWatched()
+    const before = await scrape(shop)
+    await causes[rule.alert]?.(shop)
+    await vi.waitFor(
+      async () => {
+        const readings = { before, now: await scrapeLater(shop) }
+        expect(isTrue(rule.expr, readings)).toBe(true)
+        raised.set(rule, readings)
+      },
+      { timeout: waitMs, interval: 1 },
+    )
+  })
 
-  test.each(Object.entries(troubleCauses))(
-    'the metric has the trouble %s',
-    { tags: 'scale' },
-    async (kind, cause) => {
-      const shop = await startWatched()
-      const count = (series: Series[]) =>
-        findHighest(select(series, { name: 'souk_troubles', labels: { kind } }))
-      await expect.poll(async () => count(await scrape(shop))).toBe(0)
-      await cause(shop)
-      await expect
-        .poll(async () => count(await scrapeLater(shop)), { timeout: waitMs, interval: 1 })
-        .toBeGreaterThan(0)
-    },
-  )
+  test.each(Object.entries(troubleCauses))('the metric has the trouble %s', async (kind, cause) => {
+    const shop = await startWatched()
+    const count = (series: Series[]) =>
+      findHighest(select(series, { name: 'souk_troubles', labels: { kind } }))
+    await expect.poll(async () => count(await scrape(shop))).toBe(0)
+    await cause(shop)
+    await expect
+      .poll(async () => count(await scrapeLater(shop)), { timeout: waitMs, interval: 1 })
+      .toBeGreaterThan(0)
+  })
 
-  test(
-    'promtool agrees that each alert fires',
-    { ...needs(program('promtool', 'prometheus')), tags: 'scale' },
-    () => {
-      expect(raised.size).toBe(rules.length)
-      const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
-      onTestFinished(() => rmSync(directory, { recursive: true }))
-      const file = join(directory, 'test.yaml')
-      writeFileSync(file, stringify({ rule_files: [path], tests: [...raised].map(promtoolTest) }))
-      const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })
-      expect(status).toBe(0)
-      expect(`${stdout}${stderr}`).toEqual(expect.stringContaining('SUCCESS'))
-    },
-  )
+  test('promtool agrees that each alert fires', needs(program('promtool', 'prometheus')), () => {
+    expect(raised.size).toBe(rules.length)
+    const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const file = join(directory, 'test.yaml')
+    writeFileSync(file, stringify({ rule_files: [path], tests: [...raised].map(promtoolTest) }))
+    const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })
+    expect(status).toBe(0)
+    expect(`${stdout}${stderr}`).toEqual(expect.stringContaining('SUCCESS'))
+  })
 
   test('every alert names the installed page of a trouble', () => {
     const hasPage = ({ annotations }: Rule): boolean => {

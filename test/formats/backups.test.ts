@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /**
  * The backup file of every release restores into this tree, and the API shows all that the release showed of
  * it. A difference means that a migration or a reader has lost data. Never edit a recording; see

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Data of an older format is refused by every program that could open it, and is left exactly as it was. */
 
 import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'

@@ -1,54 +1,50 @@
 /** Tests the harness: every test file belongs to a tier, and skipped or killed tests are reported. */
 
+import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, test, type RunnerTask } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { temporaryDirectory } from '../fixtures/stores.ts'
 import { repositoryFiles, root } from '../repository/sources.ts'
-import { isTestInTier, selectProjects } from './projects.ts'
-import { selectTasks } from './reporter.ts'
+import { classifyFile, selectFiles } from './projects.ts'
 import { findMissing, formatMissing, program, type Requirement } from './requirements.ts'
 import { runProgram } from './run-program.ts'
-import { tiers, type Tier } from './settings.ts'
+import { findShardOfCommit, findShardOfFile, toSelection, type Tier } from './tiers.ts'
+
+function listFiles(tier: Tier | 'all', shard: number | null = null): string[] {
+  return selectFiles(toSelection(tier, shard)).map(({ path }) => path)
+}
+
+const testFiles = repositoryFiles().filter((path) => /\.test\.\w+$/.test(path))
 
 describe('tiers', () => {
-  const listFiles = (tier: Tier): string[] => selectProjects(tier).flatMap(({ files }) => files)
-  const testFiles = repositoryFiles().filter((path) => /\.test\.\w+$/.test(path))
+  // The marker is split in two, because Vitest would read the whole marker as a tag of this file.
+  const toSource = (tags: string[]): string => tags.map((tag) => `// @module-${'tag'} ${tag}\n`).join('')
 
-  test('all runs every test file of the repository once', () => {
+  test('a run of all tiers has every test file of the repository once', () => {
     expect(testFiles).toContain('test/harness/harness.test.ts')
-    expect(listFiles('all').toSorted()).toEqual(testFiles)
+    expect(listFiles('all')).toEqual(testFiles)
   })
 
   test.for([
-    { file: 'test/node/core/log/new.test.ts', tags: [], runBy: ['quick', 'all'] },
-    { file: 'test/node/core/log/new.test.ts', tags: ['scale'], runBy: ['gate', 'all'] },
-    { file: 'test/node/core/log/new.test.ts', tags: ['gate'], runBy: ['gate', 'all'] },
-    { file: 'test/node/shop/new/new.test.ts', tags: [], runBy: ['gate', 'all'] },
-    { file: 'test/http/new.test.ts', tags: ['quick', 'isolated'], runBy: ['quick', 'all'] },
-    { file: 'test/http/new.test.ts', tags: ['quick', 'scale'], runBy: ['gate', 'all'] },
-    { file: 'test/chaos/checkers/new.test.ts', tags: [], runBy: ['gate', 'all'] },
-    { file: 'test/processes/new.test.ts', tags: ['scale'], runBy: ['all'] },
-    { file: 'test/browser/new.test.ts', tags: ['gate'], runBy: ['gate', 'all'] },
-  ])('a test in $file with the tags $tags is run by $runBy', ({ file, tags, runBy }) => {
-    expect(tiers.filter((tier) => isTestInTier(tier, file, tags))).toEqual(runBy)
+    { file: 'test/crdt/new.test.ts', tags: [], tier: 'quick' },
+    { file: 'test/crdt/new.test.ts', tags: ['gate'], tier: 'gate' },
+    { file: 'test/new/new.test.ts', tags: [], tier: 'gate' },
+    { file: 'test/http/new.test.ts', tags: ['isolated', 'quick'], tier: 'quick' },
+    { file: 'test/chaos/new.test.ts', tags: [], tier: 'extended' },
+    { file: 'test/chaos/checkers/new.test.ts', tags: [], tier: 'gate' },
+  ])('$file with the tags $tags is in the tier $tier', ({ file, tags, tier }) => {
+    expect(classifyFile(file, toSource(tags)).tier).toBe(tier)
   })
 
-  test('the gate loads a file of the quick tier only for its tests of scale', () => {
-    expect(listFiles('gate')).toContain('test/crdt/size.test.ts')
-    expect(listFiles('gate')).not.toContain('test/crdt/converge.test.ts')
+  test('a file that names two tiers is refused', () => {
+    expect(() => classifyFile('test/new.test.ts', toSource(['quick', 'gate']))).toThrow('both tags')
   })
 
-  test('quick and gate leave no test of a module or a feature out', () => {
-    const run = new Set([...listFiles('quick'), ...listFiles('gate')])
-    const others = testFiles.filter((path) => !run.has(path))
-    expect(others.filter((path) => !/^test\/(processes|browser|chaos|sim)\//.test(path))).toEqual([])
-  })
-
-  test('the summary of a run leaves out the tests of other tiers, also within a suite', () => {
-    const file = { name: 'test/crdt/new.test.ts' }
-    const [quick, scale] = [[], ['scale']].map((tags) => ({ type: 'test', file, tags }))
-    const tasks = [scale, { type: 'suite', tasks: [quick, scale] }] as RunnerTask[]
-    expect(selectTasks(tasks, 'quick')).toEqual([{ type: 'suite', tasks: [quick] }])
+  test('no test of a module or a feature is left to the extended tier', () => {
+    expect(
+      listFiles('extended').filter((path) => !/^test\/(processes|browser|chaos|sim)\//.test(path)),
+    ).toEqual([])
   })
 
   test('no test is skipped in a way that the reporter can’t explain', () => {
@@ -56,9 +52,62 @@ describe('tiers', () => {
     expect(testFiles.filter((path) => unexplained.test(readFileSync(join(root, path), 'utf8')))).toEqual([])
   })
 
-  test('the quick tier builds no bundle, so its nodes start from the sources as a user’s do', () => {
+  test('the quick tier runs a simulation, and the tour, which kills a node during a purchase', () => {
+    expect(listFiles('quick')).toContain('test/sim/sim.test.ts')
     expect(listFiles('quick')).toContain('test/processes/launcher/tour.test.ts')
-    expect(selectProjects('quick').filter(({ usesBundle }) => usesBundle)).toEqual([])
+  })
+
+  test('the quick tier builds no bundle, so its nodes start from the sources as a user’s do', () => {
+    expect(selectFiles(toSelection('quick')).filter(({ project }) => project.usesBundle)).toEqual([])
+  })
+})
+
+describe('shards of the extended tier', () => {
+  const shards = [1, 2, 3, 4, 5]
+
+  test('each file is in exactly one shard', () => {
+    expect(shards.flatMap((shard) => listFiles('extended', shard)).toSorted()).toEqual(listFiles('extended'))
+  })
+
+  test('no shard has more than a third of the files', () => {
+    const sizes = shards.map((shard) => listFiles('extended', shard).length)
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(listFiles('extended').length / 3)
+  })
+
+  test('a file keeps its shard when it moves to another folder', () => {
+    const moved = listFiles('extended', 1).map((path) => path.replace('test/', 'test/moved/'))
+    expect(new Set(moved.map(findShardOfFile))).toEqual(new Set([1]))
+  })
+
+  test('`.ci/run` runs every file once, except for the files of the four shards that are not selected', () => {
+    const leftOut = shards
+      .filter((shard) => shard !== findShardOfCommit())
+      .flatMap((shard) => listFiles('extended', shard))
+    expect([...listFiles('quick'), ...listFiles('gate'), ...leftOut].toSorted()).toEqual(testFiles)
+  })
+
+  /** Creates a repository. Returns a function that commits there, and returns the shard of the new commit. */
+  function createRepository(): (...flags: string[]) => number {
+    const cwd = temporaryDirectory()
+    const env = { PATH: process.env['PATH'] }
+    const git = (...args: string[]) =>
+      execFileSync('git', ['-c', 'user.name=Ada', '-c', 'user.email=ada@example.org', ...args], { cwd, env })
+    git('init', '--quiet')
+    return (...flags) => {
+      git('commit', '--allow-empty', ...flags)
+      return findShardOfCommit(cwd)
+    }
+  }
+
+  test('five commits in a row run all five shards', () => {
+    const commit = createRepository()
+    expect(new Set(shards.map(() => commit('--message=next')))).toEqual(new Set(shards))
+  })
+
+  test('an amended commit keeps its shard', () => {
+    const commit = createRepository()
+    const shard = commit('--message=first')
+    for (const message of ['second', 'third']) expect(commit('--amend', `--message=${message}`)).toBe(shard)
   })
 })
 

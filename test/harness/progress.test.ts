@@ -69,7 +69,7 @@ describe('a file that has passed', () => {
   })
 })
 
-test('a run saves only the files in which every test ran and nothing failed', { tags: 'scale' }, async () => {
+test('a run saves only the files in which every test ran and nothing failed', async () => {
   const passing = `test('passes', () => {})\n`
   const root = createTree({
     'vitest.config.mjs': `import { Progress } from ${JSON.stringify(join(import.meta.dirname, 'progress.ts'))}

@@ -3,36 +3,38 @@
  * skipped, and the slowest files.
  */
 
-import type { RunnerTask, RunnerTestFile } from 'vitest'
 import {
   DefaultReporter,
   type SerializedError,
-  type TestCase,
   type TestModule,
   type TestRunEndReason,
   type TestSpecification,
 } from 'vitest/node'
-import { isTestInTier } from './projects.ts'
 import { formatMissing } from './requirements.ts'
-import { hasFullCases, seed, tier, type Tier } from './settings.ts'
+import { hasFullCases, seed } from './settings.ts'
+import { shardCount, type Selection } from './tiers.ts'
 
 const slowestFilesCount = 5
 const messageLengthMax = 500
 /** The variables that repeat this run. */
-const settings = `SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed}${hasFullCases ? ' SOUK_TEST_CASES=full' : ''}`
+const settings = `SOUK_TEST_SEED=${seed}${hasFullCases ? ' SOUK_TEST_CASES=full' : ''}`
 
 type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
 
-/**
- * Vitest's default reporter, without its line for each file that passes. It also leaves out the tests of
- * other tiers, which `setup.ts` skips, so that "skipped" only counts tests that this run should have run.
- */
+/** Vitest's default reporter, without its line for each file that passes. */
 export class Reporter extends DefaultReporter {
   readonly #projects = new Map<string, ProjectProgress>()
+  readonly #selection: Selection
+
+  constructor(selection: Selection) {
+    super()
+    this.#selection = selection
+  }
 
   override onTestRunStart(specifications: readonly TestSpecification[]): void {
     super.onTestRunStart(specifications)
     this.log(` ${settings}`)
+    this.#reportShard()
     for (const [name, { length }] of Map.groupBy(specifications, ({ project }) => project.name))
       this.#projects.set(name, { files: length, filesLeft: length, startMs: null })
   }
@@ -41,19 +43,6 @@ export class Reporter extends DefaultReporter {
     super.onTestModuleQueued(module)
     const progress = this.#projects.get(module.project.name)
     if (progress !== undefined) progress.startMs ??= performance.now()
-  }
-
-  override onTestCaseReady(test: TestCase): void {
-    if (isInThisTier(test)) super.onTestCaseReady(test)
-  }
-
-  override onTestCaseResult(test: TestCase): void {
-    if (isInThisTier(test)) super.onTestCaseResult(test)
-  }
-
-  override reportTestSummary(files: RunnerTestFile[], errors: unknown[], leakCount: number): void {
-    const shown = files.map((file) => ({ ...file, tasks: selectTasks(file.tasks, tier) }))
-    super.reportTestSummary(shown, errors, leakCount)
   }
 
   override onTestModuleEnd(module: TestModule): void {
@@ -67,7 +56,7 @@ export class Reporter extends DefaultReporter {
   protected override printTestModule(module: TestModule): void {
     if (module.state() !== 'failed') return
     this.log(` FAIL ${module.relativeModuleId}`)
-    // The details follow at the end of the run, which can be an hour later.
+    // The details follow at the end of the run, which can be many minutes later.
     for (const test of module.children.allTests('failed')) {
       const message = test.result().errors?.[0]?.message.slice(0, messageLengthMax) ?? ''
       this.log(`   ${test.fullName}: ${message}`)
@@ -87,25 +76,20 @@ export class Reporter extends DefaultReporter {
     }
     const skipped = modules
       .flatMap(({ children }) => [...children.allTests()])
-      .filter(isInThisTier)
       .map((test) => test.meta().missing ?? [])
       .filter((missing) => missing.length > 0)
     if (skipped.length > 0)
       this.log(`Skipped all or part of ${count(skipped.length, 'test')}. ${formatMissing(skipped.flat())}`)
     if (modules.length > 1) this.log(formatSlowest(modules))
+    this.#reportShard()
   }
-}
 
-function isInThisTier({ module, tags }: TestCase): boolean {
-  return isTestInTier(tier, module.relativeModuleId, tags)
-}
-
-/** Returns a copy of a tree of suites and tests that has only the tests of one tier. */
-export function selectTasks(tasks: readonly RunnerTask[], selected: Tier): RunnerTask[] {
-  return tasks.flatMap((task): RunnerTask[] => {
-    if (task.type === 'suite') return [{ ...task, tasks: selectTasks(task.tasks, selected) }]
-    return isTestInTier(selected, task.file.name, task.tags ?? []) ? [task] : []
-  })
+  #reportShard(): void {
+    const { shard } = this.#selection
+    if (shard === null) return
+    this.log(` Shard ${shard} of ${shardCount} of the extended tier is selected. To run that shard again:`)
+    this.log(`   ${settings} SOUK_TEST_SHARD=${shard} npm run test:extended`)
+  }
 }
 
 /**

@@ -20,8 +20,8 @@ export type Requirement = {
   readonly name: string
   readonly isMet: boolean
   /**
-   * How to meet the requirement, usually a command. Null if it needs another platform; CI then skips the test
-   * too.
+   * How to meet the requirement, usually a command. Null if `.ci/run` can't install what is missing, such as
+   * another platform. CI then skips the test too.
    */
   readonly remedy: string | null
 }

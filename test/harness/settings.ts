@@ -1,16 +1,12 @@
 /** The settings of this test run, from the variables `SOUK_TEST_*`. See test/README.md. */
 
 import { z } from 'zod'
-
-/** `quick` is `npm test`, `gate` is what `.ci/run` adds to it, and `all` runs every test. */
-export const tiers = ['quick', 'gate', 'all'] as const
-
-/** One of {@link tiers}. */
-export type Tier = (typeof tiers)[number]
+import { shardCount, tiers, type Tier } from './tiers.ts'
 
 const environment = z
   .object({
-    SOUK_TEST_TIER: z.enum(tiers).default('all'),
+    SOUK_TEST_TIER: z.enum([...tiers.map(({ name }) => name), 'all']).default('all'),
+    SOUK_TEST_SHARD: z.coerce.number().int().min(1).max(shardCount).optional(),
     SOUK_TEST_CASES: z.enum(['few', 'full']).default('few'),
     SOUK_TEST_RESUME: z.stringbool().default(false),
     SOUK_TEST_SEED: z.coerce
@@ -23,7 +19,10 @@ const environment = z
   .parse(process.env)
 
 /** The tier of this test run. */
-export const tier: Tier = environment.SOUK_TEST_TIER
+export const tier: Tier | 'all' = environment.SOUK_TEST_TIER
+
+/** The shard of the extended tier that was asked for, or null. */
+export const shard: number | null = environment.SOUK_TEST_SHARD ?? null
 
 /** The seed of every randomized test. It is 1 unless `npm run soak` or a replay sets it. */
 export const seed: number = environment.SOUK_TEST_SEED

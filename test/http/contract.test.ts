@@ -87,50 +87,42 @@ describe('the OpenAPI document', () => {
     responses: { [status: string]: { headers?: object } }
   }
 
-  test(
-    'passes Redocly’s linter, and has no pattern that only JavaScript understands',
-    { tags: 'scale' },
-    async () => {
-      const { text: source } = await fetchFrom((await stockedShop()).app, '/openapi.json')
-      const config = await createConfig({ extends: ['recommended'] })
-      const problems = await lintFromString({ source, config })
-      const errors = problems.filter(({ severity }) => severity === 'error')
-      expect(errors.map(({ message, location }) => `${location[0]?.pointer}: ${message}`)).toEqual([])
-      expect(source.match(/"pattern":"[^"]*\/[dgimsuvy]+"/g)).toBeNull()
-      // RE2, the engine of Go, has no lookaround.
-      expect(source.match(/"pattern":"[^"]*\(\?<?[!=][^"]*"/g)).toBeNull()
-    },
-  )
+  test('passes Redocly’s linter, and has no pattern that only JavaScript understands', async () => {
+    const { text: source } = await fetchFrom((await stockedShop()).app, '/openapi.json')
+    const config = await createConfig({ extends: ['recommended'] })
+    const problems = await lintFromString({ source, config })
+    const errors = problems.filter(({ severity }) => severity === 'error')
+    expect(errors.map(({ message, location }) => `${location[0]?.pointer}: ${message}`)).toEqual([])
+    expect(source.match(/"pattern":"[^"]*\/[dgimsuvy]+"/g)).toBeNull()
+    // RE2, the engine of Go, has no lookaround.
+    expect(source.match(/"pattern":"[^"]*\(\?<?[!=][^"]*"/g)).toBeNull()
+  })
 
-  test(
-    'lists every problem type, the common headers, and every path parameter',
-    { tags: 'scale' },
-    async () => {
-      const { app } = await stockedShop()
-      const { json } = await fetchFrom(app, '/openapi.json')
-      const document = json as unknown as {
-        paths: { [path: string]: { [method: string]: Operation } }
-        components: { schemas: { Problem: { properties: { type: { enum: string[] } } } } }
+  test('lists every problem type, the common headers, and every path parameter', async () => {
+    const { app } = await stockedShop()
+    const { json } = await fetchFrom(app, '/openapi.json')
+    const document = json as unknown as {
+      paths: { [path: string]: { [method: string]: Operation } }
+      components: { schemas: { Problem: { properties: { type: { enum: string[] } } } } }
+    }
+    expect(document.components.schemas.Problem.properties.type.enum).toEqual(
+      errorCodes.map((code) => `/problems/${code}`),
+    )
+    for (const path of ['/openapi.json', '/docs', '/problems/{name}'])
+      expect(Object.keys(document.paths)).toContain(path)
+    const ids = new Set<string>()
+    for (const [path, methods] of Object.entries(document.paths)) {
+      for (const operation of Object.values(methods)) {
+        expect(ids).not.toContain(operation.operationId)
+        ids.add(operation.operationId)
+        const inPath = operation.parameters.filter((parameter) => parameter.in === 'path')
+        expect(inPath.map(({ name }) => `{${name}}`)).toEqual(path.match(/\{\w+\}/g) ?? [])
+        expect(operation.parameters.map(({ name }) => name)).toContain('Souk-Catalog-Version')
+        for (const { headers } of Object.values(operation.responses))
+          expect(Object.keys(headers ?? {}).slice(0, 2)).toEqual(['Souk-Node', 'Souk-Catalog-Version'])
       }
-      expect(document.components.schemas.Problem.properties.type.enum).toEqual(
-        errorCodes.map((code) => `/problems/${code}`),
-      )
-      for (const path of ['/openapi.json', '/docs', '/problems/{name}'])
-        expect(Object.keys(document.paths)).toContain(path)
-      const ids = new Set<string>()
-      for (const [path, methods] of Object.entries(document.paths)) {
-        for (const operation of Object.values(methods)) {
-          expect(ids).not.toContain(operation.operationId)
-          ids.add(operation.operationId)
-          const inPath = operation.parameters.filter((parameter) => parameter.in === 'path')
-          expect(inPath.map(({ name }) => `{${name}}`)).toEqual(path.match(/\{\w+\}/g) ?? [])
-          expect(operation.parameters.map(({ name }) => name)).toContain('Souk-Catalog-Version')
-          for (const { headers } of Object.values(operation.responses))
-            expect(Object.keys(headers ?? {}).slice(0, 2)).toEqual(['Souk-Node', 'Souk-Catalog-Version'])
-        }
-      }
-    },
-  )
+    }
+  })
 })
 
 describe('sockets', () => {

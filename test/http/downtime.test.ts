@@ -24,7 +24,7 @@ async function begin(nodes: number) {
   return { cluster, app, admin, startMs, toDay, buy, listInvoiceDays }
 }
 
-test('three days of downtime count for deadlines, keys and events', { tags: 'scale' }, async () => {
+test('three days of downtime count for deadlines, keys and events', async () => {
   const { cluster, app, admin, startMs, toDay, buy } = await begin(3)
   const restartOnDay = async (day: number): Promise<void> => {
     for (const host of cluster.hosts) host.kill()
@@ -52,25 +52,21 @@ test('three days of downtime count for deadlines, keys and events', { tags: 'sca
   expect(await getStatus(later)).toBe('placed')
 })
 
-test(
-  'downtime counts although the quorum returns late, and one clock had stopped',
-  { tags: 'scale' },
-  async () => {
-    const { cluster, buy, listInvoiceDays } = await begin(3)
-    const [first, ...others] = cluster.hosts as [Host, Host, Host]
-    for (const host of cluster.hosts) host.kill()
-    first.start()
-    await cluster.fastForward(6 * 60_000)
-    for (const host of others) host.setClock(3 * dayMs)
-    for (const host of others) host.start()
-    await cluster.runFor(15_000)
-    await cluster.makePrimary(first)
-    await buy(true)
-    expect(await listInvoiceDays()).toEqual([3])
-  },
-)
+test('downtime counts although the quorum returns late, and one clock had stopped', async () => {
+  const { cluster, buy, listInvoiceDays } = await begin(3)
+  const [first, ...others] = cluster.hosts as [Host, Host, Host]
+  for (const host of cluster.hosts) host.kill()
+  first.start()
+  await cluster.fastForward(6 * 60_000)
+  for (const host of others) host.setClock(3 * dayMs)
+  for (const host of others) host.start()
+  await cluster.runFor(15_000)
+  await cluster.makePrimary(first)
+  await buy(true)
+  expect(await listInvoiceDays()).toEqual([3])
+})
 
-test('the others outvote a primary whose clock jumps', { tags: 'scale' }, async () => {
+test('the others outvote a primary whose clock jumps', async () => {
   const { cluster, buy, listInvoiceDays } = await begin(3)
   await cluster.runFor(2_000)
   cluster.primary?.setClock(400 * dayMs)
@@ -78,7 +74,7 @@ test('the others outvote a primary whose clock jumps', { tags: 'scale' }, async 
   expect(await listInvoiceDays()).toEqual([0])
 })
 
-test('a home server whose clock is wrong does not date the order', { tags: 'scale' }, async () => {
+test('a home server whose clock is wrong does not date the order', async () => {
   const { cluster, admin, toDay } = await begin(3)
   await cluster.runFor(2_000)
   const home = cluster.hosts.find((host) => host !== cluster.primary)!

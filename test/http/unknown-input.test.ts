@@ -55,7 +55,7 @@ test('every operation rejects an unknown field by name, also if it takes no body
   }
 })
 
-test('every operation rejects an unknown query parameter by name', { tags: 'scale' }, async () => {
+test('every operation rejects an unknown query parameter by name', async () => {
   const { app } = await stockedShop()
   for (const { path, request } of await listOperations(app)) {
     const { json } = await fetchFrom(app, `${path}?surplus=1`, request)

@@ -1,5 +1,4 @@
 // @module-tag gate
-// @module-tag end-to-end
 
 /**
  * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /**
  * Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and
  * lazy modules.

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Restoring an old copy of a data directory is an operator error, but must lose no acknowledged order. */
 
 import { randomUUID } from 'node:crypto'

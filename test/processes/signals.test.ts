@@ -1,5 +1,4 @@
 // @module-tag gate
-// @module-tag end-to-end
 
 /** How a node handles signals, a closed terminal, an unwritable log, and a bad copy after a stop. */
 

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Real nodes tell the owner of a refused key, a dead webhook and a failed reload, and of their end. */
 
 import { writeFileSync } from 'node:fs'

@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { selectProjects } from '../harness/projects.ts'
+import { selectFiles } from '../harness/projects.ts'
+import { toSelection } from '../harness/tiers.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -26,8 +27,8 @@ test('each guarantee names tests that exist, and not only the simulator', () => 
 })
 
 test('each guarantee names a test that `npm test` runs, besides the simulator', () => {
-  const quick = selectProjects('quick')
-    .flatMap((project) => project.files)
+  const quick = selectFiles(toSelection('quick'))
+    .map(({ path }) => path)
     .filter((path) => !path.startsWith('test/sim/'))
   expect(guarantees.filter(({ tests }) => !tests.some((path) => quick.includes(path)))).toEqual([])
 })

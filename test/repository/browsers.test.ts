@@ -1,3 +1,5 @@
+// @module-tag gate
+
 // MDN's data takes much memory, which the other files of a shared process would keep.
 // @module-tag isolated
 
@@ -72,7 +74,7 @@ test('every supported browser can parse the scripts', () => {
   expect(paths.filter((path) => hasNewSyntax(read(path)))).toEqual([])
 })
 
-test('the scripts use no API that a supported browser lacks', { tags: 'scale' }, () => {
+test('the scripts use no API that a supported browser lacks', () => {
   const directory = mkdtempSync(join(tmpdir(), 'souk-compat-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const config = join(directory, 'tsconfig.json')

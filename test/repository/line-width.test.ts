@@ -17,8 +17,12 @@ const translated = new Set(
     .flatMap((path) => Object.keys(JSON.parse(read(path)) as object)),
 )
 
-/** Returns whether a line is mostly a URL, or is one text for translators, which must stay one literal. */
+/**
+ * Returns whether a line can't be wrapped: the line is mostly a URL, or is one text for translators, or has
+ * the title of a test, which the formatter keeps on one line with its call.
+ */
 function isExempt(line: string): boolean {
+  if (/^\s*test\(['"`]/.test(line)) return true
   const url = /https?:\/\/[^\s'"`]+|(?<=url\(")data:[^"]+/.exec(line)?.[0] ?? ''
   const text = /^\s*(?:[\w'-]+: )?(['"`])(.*)\1,?$/.exec(line)?.[2] ?? ''
   return line.length - url.length <= 40 || translated.has(text.replaceAll(/\\(['"`])/g, '$1'))

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /**
  * The Debian package's way to a new release and back, with fakes of systemd and of the releases' programs.
  */

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** The sample catalog that a new cluster starts with. */
 
 import { existsSync, readFileSync } from 'node:fs'

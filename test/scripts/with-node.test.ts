@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /**
  * How Node.js is chosen, checked and installed. The programs on `PATH` are fakes, and the checkout has only
  * the scripts.

@@ -1,4 +1,4 @@
-// @module-tag isolated
+// @module-tag slow
 
 import { expect, test } from 'vitest'
 import { seed } from '../harness/settings.ts'

@@ -1,4 +1,4 @@
-// @module-tag isolated
+// @module-tag slow
 
 /** Tests the simulator itself. The mutant tests show that its checkers can fail. */
 

@@ -1,4 +1,4 @@
-// @module-tag isolated
+// @module-tag slow
 
 /**
  * Messages must not grow with the cluster. bench/scaling.md has the counts for 100 nodes, which take too long

@@ -6,7 +6,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { selectProjects } from '../harness/projects.ts'
+import { selectFiles } from '../harness/projects.ts'
+import { toSelection } from '../harness/tiers.ts'
 import { seededRandom } from '../sim/machines/random.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -30,10 +31,10 @@ export type SoakOptions = {
 /** Returns the test files that a new seed or the full cases can make fail, as paths from the root. */
 export function listRandomizedFiles(): string[] {
   return (
-    selectProjects('all')
-      // Leave out the project that only starts the simulator, because a soak starts the simulator itself.
-      .filter(({ name }) => name !== 'simulator')
-      .flatMap(({ files }) => files)
+    selectFiles(toSelection('all'))
+      .map(({ path }) => path)
+      // Leave out the files that only run seeds of the simulator, because a soak starts the simulator itself.
+      .filter((path) => !['test/sim/sim.test.ts', 'test/sim/more-seeds.test.ts'].includes(path))
       .filter((path) => randomizedSource.test(readFileSync(join(root, path), 'utf8')))
   )
 }

@@ -28,7 +28,7 @@ test('errors keep their class and fields, and a closed thread ends after its cal
   expect(thread.isRunning).toBe(false)
 })
 
-test('an exit or an abort fails the call, and the next one starts a thread', { tags: 'scale' }, async () => {
+test('an exit or an abort fails the call, and the next one starts a thread', async () => {
   const thread = createThread()
   await expect(thread.call('exit')).rejects.toMatchObject({ code: 'internal' })
   const id = await thread.call('id')

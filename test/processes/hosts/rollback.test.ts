@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** `souk configure` undoes a change that fails on a host, with real nodes and sockets. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Tests HTTPS on real nodes, with a real ACME server and with the operator's files. */
 
 import { copyFileSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'

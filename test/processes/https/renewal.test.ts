@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Real nodes renew their certificate at a real ACME server. */
 
 import { Agent } from 'node:https'

@@ -1,5 +1,3 @@
-// @module-tag end-to-end
-
 /** Tests how the launcher starts a cluster, with real processes and a stub node. */
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'

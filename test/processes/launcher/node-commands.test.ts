@@ -1,4 +1,4 @@
-// @module-tag end-to-end
+// @module-tag slow
 
 /** Tests the launcher's commands for one node, with real processes and a stub node. */
 

@@ -1,5 +1,3 @@
-// @module-tag end-to-end
-
 /** The nodes of a test or benchmark exit with their parent process, however it ends. */
 
 import { spawn } from 'node:child_process'

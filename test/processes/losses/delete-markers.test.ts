@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Listings of a real SeaweedFS with versioning continue behind more than a page of delete markers. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

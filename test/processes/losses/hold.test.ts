@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** Real processes go on hold after a snapshot or a move, and `souk recover` reopens the shop. */
 
 import { cpSync, globSync, rmSync } from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /** A real SeaweedFS with versioning, where deleted objects stay behind delete markers. */
 
 import { afterAll, beforeAll, describe, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /**
  * This tree reads the data directory of every release that froze it, and the API shows what that release
  * showed. `oldest-data.test.ts` tests the oldest of those releases.

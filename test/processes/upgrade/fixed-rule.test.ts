@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /**
  * A fix of the tax goes through an upgrade, a rollback and a restore while orders arrive. The old release is
  * a copy of this tree's bundle without the fix. Nothing else differs, not even the version.

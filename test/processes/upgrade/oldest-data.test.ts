@@ -1,7 +1,6 @@
-/**
- * This tree starts on the data directories of 1.0.0-rc.2. The tests of a release share a file, because two
- * files must not install the same release at once.
- */
+// @module-tag slow
+
+/** This tree starts on the data directories of 1.0.0-rc.2. */
 
 import { join } from 'node:path'
 import Database from 'better-sqlite3'

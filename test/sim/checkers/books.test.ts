@@ -1,6 +1,7 @@
-// @module-tag gate
-
-/** Corrupts books that were worked out by hand, to show that the checks without a mutant can fail too. */
+/**
+ * Puts errors into correct books, and expects `checkBooks` to report each error. No mutant in `../mutants/`
+ * causes these errors, so only this file shows that the checker detects them.
+ */
 
 import { expect, test } from 'vitest'
 import { checkBooks, type BookedDocument, type BookedOrder, type BookedTax, type Books } from './books.ts'

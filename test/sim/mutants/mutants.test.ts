@@ -1,4 +1,5 @@
 // @module-tag isolated
+// @module-tag slow
 
 /**
  * Tests the simulator's checkers. Each mutant must violate a guarantee in its scenario, and the intact

@@ -73,37 +73,33 @@ const revocations: [string, string[], (owner: Owner) => [path: string, request: 
   ['erasure', all, ({ email }) => ['/api/admin/erasures', { token: adminToken, json: { email } }]],
 ]
 
-test(
-  'each kind of revocation invalidates exactly its credentials on another node',
-  { tags: 'scale' },
-  async () => {
-    const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
-    for (const [name, expected, toRequest] of revocations) {
-      const email = `${name}@example.org`
-      await n1.node.users.register({ email, password })
-      const token = await logIn(n1, email)
-      const other = await logIn(n1, email)
-      const unrelated = await guest(n1)
-      const reset = await requestReset(n1, email)
-      const checks = {
-        session: () => isAccepted(n2, token),
-        'other session': () => isAccepted(n2, other),
-        'other stream': await openStream(n2, other),
-        'reset link': async () => (await followLink(n2, `/new-password?token=${reset}`)).status === 200,
-        stranger: () => isAccepted(n2, unrelated.token),
-      }
-      const ended = async (): Promise<string[]> => {
-        const names = [name]
-        for (const [credential, isValid] of Object.entries(checks))
-          if (!(await isValid())) names.push(credential)
-        return names
-      }
-      expect(await ended()).toEqual([name])
-      expect((await fetchFrom(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
-      await expect.poll(ended, pollOptions).toEqual([name, ...expected])
+test('each kind of revocation invalidates exactly its credentials on another node', async () => {
+  const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
+  for (const [name, expected, toRequest] of revocations) {
+    const email = `${name}@example.org`
+    await n1.node.users.register({ email, password })
+    const token = await logIn(n1, email)
+    const other = await logIn(n1, email)
+    const unrelated = await guest(n1)
+    const reset = await requestReset(n1, email)
+    const checks = {
+      session: () => isAccepted(n2, token),
+      'other session': () => isAccepted(n2, other),
+      'other stream': await openStream(n2, other),
+      'reset link': async () => (await followLink(n2, `/new-password?token=${reset}`)).status === 200,
+      stranger: () => isAccepted(n2, unrelated.token),
     }
-  },
-)
+    const ended = async (): Promise<string[]> => {
+      const names = [name]
+      for (const [credential, isValid] of Object.entries(checks))
+        if (!(await isValid())) names.push(credential)
+      return names
+    }
+    expect(await ended()).toEqual([name])
+    expect((await fetchFrom(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
+    await expect.poll(ended, pollOptions).toEqual([name, ...expected])
+  }
+})
 
 test('login, registration and reset revoke the guest’s token; a retry with it gets the cart', async () => {
   const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]

@@ -187,7 +187,7 @@ test('a crawler neither grows the cache beyond its limit nor evicts a page', asy
   expect(await readMetric(app, 'size_bytes')).toBeLessThanOrEqual(cacheSizeBytesMax)
 })
 
-test('drawings, which exist under any name and cost little, evict no page', { tags: 'scale' }, async () => {
+test('drawings, which exist under any name and cost little, evict no page', async () => {
   const { app } = await stockedShop()
   await fetchFrom(app, '/products/shirt')
   // An entry takes at least 3,000 bytes, and a full cache admits it on its second request.

@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
 
 import { expect, test } from 'vitest'

@@ -124,23 +124,19 @@ describe('behind a TLS proxy', () => {
       body: JSON.stringify(json),
     })
 
-  test(
-    'failed logins of one client do not lock others out, and cookies are Secure',
-    { tags: 'scale' },
-    async () => {
-      await listen('127.0.0.1')
-      const ada = { email: 'ada@example.org', password: 'correct horse' }
-      const made = await post('/api/accounts', '192.0.2.1', ada)
-      expect(made.status).toBe(201)
-      expect(made.headers.get('set-cookie')).toEqual(expect.stringContaining('; Secure'))
-      const guess = async (count: number): Promise<number> =>
-        (await post('/api/session', '192.0.2.2', { email: `${count}@example.org`, password: 'wrong' })).status
-      for (let count = 0; count < computeIpLimits(1_000).loginFailures; count += 1)
-        expect(await guess(count)).toBe(401)
-      expect(await guess(0)).toBe(429)
-      expect((await post('/api/session', '192.0.2.1', ada)).status).toBe(200)
-    },
-  )
+  test('failed logins of one client do not lock others out, and cookies are Secure', async () => {
+    await listen('127.0.0.1')
+    const ada = { email: 'ada@example.org', password: 'correct horse' }
+    const made = await post('/api/accounts', '192.0.2.1', ada)
+    expect(made.status).toBe(201)
+    expect(made.headers.get('set-cookie')).toEqual(expect.stringContaining('; Secure'))
+    const guess = async (count: number): Promise<number> =>
+      (await post('/api/session', '192.0.2.2', { email: `${count}@example.org`, password: 'wrong' })).status
+    for (let count = 0; count < computeIpLimits(1_000).loginFailures; count += 1)
+      expect(await guess(count)).toBe(401)
+    expect(await guess(0)).toBe(429)
+    expect((await post('/api/session', '192.0.2.1', ada)).status).toBe(200)
+  })
 
   test('the headers of an untrusted proxy are ignored', async () => {
     await listen('192.0.2.99')

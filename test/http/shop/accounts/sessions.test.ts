@@ -1,5 +1,3 @@
-// @module-tag quick
-
 import { describe, expect, test } from 'vitest'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

@@ -92,7 +92,7 @@ test('accepts every common format and color space', async () => {
   expect((await upload(app, grey, 'image/png')).json).toMatchObject({ width: 40, height: 30 })
 })
 
-test('rejects non-images, oversized images and SVG, with a reason', { tags: 'scale' }, async () => {
+test('rejects non-images, oversized images and SVG, with a reason', async () => {
   const { app } = await startShop()
   const svg = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><script/></svg>')
   expect((await upload(app, svg, 'image/svg+xml')).status).toBe(415)

@@ -150,39 +150,35 @@ describe('an import as a job', () => {
     expect(app.node.catalog.version()).toBe(0)
   })
 
-  test(
-    'resumes on another node with the same idempotency key, counting each product once',
-    { tags: 'scale' },
-    async () => {
-      const { load, apps } = await shop(2)
-      const [one, other] = apps as [TestNode, TestNode]
-      const change = one.node.catalog.change.bind(one.node.catalog)
-      let batches = 0
-      one.node.catalog.change = async (...given) => {
-        batches += 1
-        if (batches === 3) throw new SoukError('disk-full', 'no room')
-        return await change(...given)
-      }
-      // Even the smaller file has a batch that the failed import never sends.
-      const count = cases(10, 5) * importBatchProductsMax
-      const key = { 'idempotency-key': 'k' }
-      const failed = await load(csv(count), '', key, one)
-      expect(failed.status).toBe(504)
-      expect(failed.json['type']).toBe('/problems/outcome-unknown')
-      // The batches before the failure, plus the batches in flight.
-      const sent = 1 + importBatchesInFlightMax
-      expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)
-      const done = await load(csv(count), '', key, other)
-      const catalogVersion = count / importBatchProductsMax
-      expect(done.json).toMatchObject({ created: count, updated: 0, catalogVersion })
-      expect((await load(csv(count), '', key, one)).json).toEqual(done.json)
-      expect(one.node.catalog.version()).toBe(catalogVersion)
-      // A different file with the same key is a new import, and so is any request without a key.
-      expect((await load(csv(count, '2'), '', key, other)).json).toMatchObject({ updated: count })
-      expect((await load(csv(count))).json).toMatchObject({ updated: count })
-      expect((await load(csv(count))).json).toMatchObject({ unchanged: count })
-    },
-  )
+  test('resumes on another node with the same idempotency key, counting each product once', async () => {
+    const { load, apps } = await shop(2)
+    const [one, other] = apps as [TestNode, TestNode]
+    const change = one.node.catalog.change.bind(one.node.catalog)
+    let batches = 0
+    one.node.catalog.change = async (...given) => {
+      batches += 1
+      if (batches === 3) throw new SoukError('disk-full', 'no room')
+      return await change(...given)
+    }
+    // Use at least five batches, so that the first import fails before it has sent all of them.
+    const count = cases(10, 5) * importBatchProductsMax
+    const key = { 'idempotency-key': 'k' }
+    const failed = await load(csv(count), '', key, one)
+    expect(failed.status).toBe(504)
+    expect(failed.json['type']).toBe('/problems/outcome-unknown')
+    // The batches before the failure, plus the batches in flight.
+    const sent = 1 + importBatchesInFlightMax
+    expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)
+    const done = await load(csv(count), '', key, other)
+    const catalogVersion = count / importBatchProductsMax
+    expect(done.json).toMatchObject({ created: count, updated: 0, catalogVersion })
+    expect((await load(csv(count), '', key, one)).json).toEqual(done.json)
+    expect(one.node.catalog.version()).toBe(catalogVersion)
+    // A different file with the same key is a new import, and so is any request without a key.
+    expect((await load(csv(count, '2'), '', key, other)).json).toMatchObject({ updated: count })
+    expect((await load(csv(count))).json).toMatchObject({ updated: count })
+    expect((await load(csv(count))).json).toMatchObject({ unchanged: count })
+  })
 })
 
 describe('reading', () => {

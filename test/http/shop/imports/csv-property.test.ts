@@ -1,5 +1,3 @@
-// @module-tag quick
-
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '../../../fixtures/shop.ts'

@@ -235,26 +235,22 @@ describe('importing CSV', () => {
     expect(await product('a')).toMatchObject({ variants: [{ price: { amount: 1_500, currency: 'JPY' } }] })
   })
 
-  test(
-    'large files are split into batches, and a retry with the same idempotency key resumes',
-    { tags: 'scale' },
-    async () => {
-      const { load, app } = await shop()
-      const catalogVersion = Math.ceil(1_200 / importBatchProductsMax)
-      const rows = Array.from({ length: 1_200 }, (_, index) => `p${index},Product ${index},1.00`)
-      const file = `Handle,Title,Variant Price\n${rows.join('\n')}\n`
-      expect((await load(file, '', { 'idempotency-key': 'k' })).json).toMatchObject({
-        created: 1_200,
-        catalogVersion,
-      })
-      expect((await load(file, '', { 'idempotency-key': 'k' })).json).toMatchObject({
-        created: 1_200,
-        catalogVersion,
-      })
-      expect((await load(file)).json).toMatchObject({ created: 0, unchanged: 1_200, catalogVersion })
-      expect(allProducts(app)).toHaveLength(1_200)
-    },
-  )
+  test('large files are split into batches, and a retry with the same idempotency key resumes', async () => {
+    const { load, app } = await shop()
+    const catalogVersion = Math.ceil(1_200 / importBatchProductsMax)
+    const rows = Array.from({ length: 1_200 }, (_, index) => `p${index},Product ${index},1.00`)
+    const file = `Handle,Title,Variant Price\n${rows.join('\n')}\n`
+    expect((await load(file, '', { 'idempotency-key': 'k' })).json).toMatchObject({
+      created: 1_200,
+      catalogVersion,
+    })
+    expect((await load(file, '', { 'idempotency-key': 'k' })).json).toMatchObject({
+      created: 1_200,
+      catalogVersion,
+    })
+    expect((await load(file)).json).toMatchObject({ created: 0, unchanged: 1_200, catalogVersion })
+    expect(allProducts(app)).toHaveLength(1_200)
+  })
 })
 
 describe('JSON Lines', () => {

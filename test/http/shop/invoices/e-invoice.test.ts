@@ -67,7 +67,7 @@ test('a document that can’t be valid is no e-invoice, and says why', () => {
   expect(toEInvoice(i18n, withoutIds, toSheet(i18n, withoutIds), 2)).toBeNull()
 })
 
-test('a buyer with a VAT ID gets Factur-X, in which no name is markup', { tags: ['scale'] }, async () => {
+test('a buyer with a VAT ID gets Factur-X, in which no name is markup', async () => {
   const { app } = await startShop()
   const pdf = await renderPdf(app, base)
   expect(pdf.toString('latin1')).toMatch(/<fx:ConformanceLevel>EN 16931<[^]*<pdfaid:part>3</)

@@ -12,7 +12,6 @@ import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts
 import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { download, stubPdfs, toPdfRequest } from './documents.ts'
 
-const scale = { tags: 'scale' } as const
 const staffPath = '/api/admin/invoices/INV-000001/pdf'
 
 async function createLogo(background: string) {
@@ -29,7 +28,7 @@ async function switchMailOn({ node }: TestNode, cluster: SimulatedCluster, unver
   await expect.poll(() => node.mail.isConfigured()).toBe(true)
 }
 
-test('a PDF has the same bytes on every node and for everybody, whatever changes later', scale, async () => {
+test('a PDF has the same bytes on every node and for everybody, whatever changes later', async () => {
   const { app, apps } = await stockedShop({ nodes: 2 })
   await configure(app)
   await setBrand(app, { locale: 'de-DE', logo: toSvgLogo(toSvg('', '<text y="20">Kiln</text>')) })
@@ -52,7 +51,7 @@ test('a PDF has the same bytes on every node and for everybody, whatever changes
     expect(later.equals(first)).toBe(true)
 })
 
-test('only the order’s shopper gets its PDF, and only so often', scale, async () => {
+test('only the order’s shopper gets its PDF, and only so often', async () => {
   const budgets = { documents: { address: { perSecond: 0.001, burst: 1 } } }
   const { app } = await stockedShop({ http: { budgets } })
   await configure(app)
@@ -86,39 +85,35 @@ test('the downloads of one order are limited, from however many addresses', asyn
   expect(await get(other, 'INV-000002')).toBe(200)
 })
 
-test(
-  'each document reaches the buyer once as an attachment, beyond the limits on unverified addresses',
-  scale,
-  async () => {
-    const { app, cluster } = await stockedShop()
-    await switchMailOn(app, cluster, 1)
-    await configure(app)
-    const { id } = await buyLamps(app, { isPaid: false })
-    await app.node.orders.issueInvoice(id, 'Souk')
-    await app.node.orders.change(id, { to: 'paid', reference: 'payment' })
-    await app.node.orders.reissueInvoice(id, 'INV-000001')
-    await returnLamp(app, id)
-    const listFiles = () =>
-      cluster.network.mailServer.mails.flatMap(({ to, attachments }) =>
-        attachments.map((file) => ({ to, ...file })),
-      )
-    await expect
-      .poll(() =>
-        listFiles()
-          .map(({ to, filename }) => `${filename} ${to}`)
-          .toSorted(),
-      )
-      .toEqual(
-        ['CN-000001', 'CN-000002', 'INV-000001', 'INV-000002'].map(
-          (name) => `${name}.pdf ${buyerContact.email}`,
-        ),
-      )
-    const { content } = listFiles().find(({ filename }) => filename === 'INV-000001.pdf')!
-    expect((await download(app, staffPath)).equals(content)).toBe(true)
-  },
-)
+test('each document reaches the buyer once as an attachment, beyond the limits on unverified addresses', async () => {
+  const { app, cluster } = await stockedShop()
+  await switchMailOn(app, cluster, 1)
+  await configure(app)
+  const { id } = await buyLamps(app, { isPaid: false })
+  await app.node.orders.issueInvoice(id, 'Souk')
+  await app.node.orders.change(id, { to: 'paid', reference: 'payment' })
+  await app.node.orders.reissueInvoice(id, 'INV-000001')
+  await returnLamp(app, id)
+  const listFiles = () =>
+    cluster.network.mailServer.mails.flatMap(({ to, attachments }) =>
+      attachments.map((file) => ({ to, ...file })),
+    )
+  await expect
+    .poll(() =>
+      listFiles()
+        .map(({ to, filename }) => `${filename} ${to}`)
+        .toSorted(),
+    )
+    .toEqual(
+      ['CN-000001', 'CN-000002', 'INV-000001', 'INV-000002'].map(
+        (name) => `${name}.pdf ${buyerContact.email}`,
+      ),
+    )
+  const { content } = listFiles().find(({ filename }) => filename === 'INV-000001.pdf')!
+  expect((await download(app, staffPath)).equals(content)).toBe(true)
+})
 
-test('a backlog of invoices delays no other e-mail, and counts as the customers’', scale, async () => {
+test('a backlog of invoices delays no other e-mail, and counts as the customers’', async () => {
   const { app, cluster } = await stockedShop()
   const { mails } = cluster.network.mailServer
   const pdf = Promise.withResolvers<Uint8Array>()
@@ -137,7 +132,7 @@ test('a backlog of invoices delays no other e-mail, and counts as the customers�
   await expect.poll(() => mails.filter(({ attachments }) => attachments.length > 0).length).toBe(24)
 })
 
-test('an undeliverable invoice is listed, and can be sent again', scale, async () => {
+test('an undeliverable invoice is listed, and can be sent again', async () => {
   const { app, cluster } = await stockedShop()
   const { mailServer } = cluster.network
   stubPdfs()
@@ -154,29 +149,25 @@ test('an undeliverable invoice is listed, and can be sent again', scale, async (
   expect(await listFailed()).toEqual([])
 })
 
-test(
-  'the queues are bounded and take turns; the thread outlives a failure, and ends when idle',
-  scale,
-  async () => {
-    const thread = new PdfThread({ renderMs: 60_000, idleMs: 10 })
-    const good = { ...toPdfRequest(), eInvoice: null }
-    const ended: string[] = []
-    const render = (caller: 'shopper' | 'mail', request = good) =>
-      thread.render(request, caller).then(
-        () => ended.push(caller),
-        (error: { code?: string }) => ended.push(error.code ?? 'failed'),
-      )
-    await Promise.all([
-      render('shopper', { ...good, issuedAt: 'never' }),
-      ...Array.from({ length: 9 }, () => render('shopper')),
-      render('mail'),
-    ])
-    expect(ended).toEqual(['overloaded', 'failed', 'mail', ...Array<string>(8).fill('shopper')])
-    await expect.poll(() => thread.isRunning).toBe(false)
-  },
-)
+test('the queues are bounded and take turns; the thread outlives a failure, and ends when idle', async () => {
+  const thread = new PdfThread({ renderMs: 60_000, idleMs: 10 })
+  const good = { ...toPdfRequest(), eInvoice: null }
+  const ended: string[] = []
+  const render = (caller: 'shopper' | 'mail', request = good) =>
+    thread.render(request, caller).then(
+      () => ended.push(caller),
+      (error: { code?: string }) => ended.push(error.code ?? 'failed'),
+    )
+  await Promise.all([
+    render('shopper', { ...good, issuedAt: 'never' }),
+    ...Array.from({ length: 9 }, () => render('shopper')),
+    render('mail'),
+  ])
+  expect(ended).toEqual(['overloaded', 'failed', 'mail', ...Array<string>(8).fill('shopper')])
+  await expect.poll(() => thread.isRunning).toBe(false)
+})
 
-test('the bytes of a PDF do not depend on those that the thread rendered before', scale, async () => {
+test('the bytes of a PDF do not depend on those that the thread rendered before', async () => {
   // Each pair reaches one glyph from other characters, or as a part of another glyph.
   const names = [
     '\uFB01 \uFB02',
@@ -198,7 +189,7 @@ test('the bytes of a PDF do not depend on those that the thread rendered before'
   expect((await renderAll(requests.toReversed())).toReversed()).toEqual(await renderAll(requests))
 })
 
-test('wide amounts leave room for the tax rate', scale, () => {
+test('wide amounts leave room for the tax rate', () => {
   const request = toPdfRequest()
   const rows = [['11%', 'IDR 118,000,000.00', 'IDR 12,980,000.00', 'IDR 130,980,000.00']]
   const taxes = { caption: '', heads: ['Tax rate', 'Net', 'Tax', 'Gross'], rows }
@@ -208,7 +199,7 @@ test('wide amounts leave room for the tax rate', scale, () => {
   expect(text.mock.calls.map(([line]) => line)).toEqual(expect.arrayContaining(rows[0]!))
 })
 
-test('a PDF says so if, and only if, its font lacks a character', scale, async () => {
+test('a PDF says so if, and only if, its font lacks a character', async () => {
   const thread = new PdfThread()
   const hasNotice = async (name: string): Promise<boolean> => {
     const request = toPdfRequest({ buyer: { name } })
@@ -220,7 +211,7 @@ test('a PDF says so if, and only if, its font lacks a character', scale, async (
   await thread.stop()
 })
 
-test('a PDF is in English only if the font lacks characters of its locale', scale, async () => {
+test('a PDF is in English only if the font lacks characters of its locale', async () => {
   const { app } = await stockedShop()
   await configure(app)
   await buyLamps(app)

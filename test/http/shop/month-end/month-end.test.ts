@@ -11,7 +11,6 @@ import { AdminClient } from '../../admin-client.ts'
 import { download, stubPdfs } from '../invoices/documents.ts'
 
 const path = '/api/admin/month-end'
-const scale = { tags: 'scale' } as const
 
 const get = (app: TestNode, rest = '') => fetchFrom(app, path + rest, { headers: asAdmin })
 const openArchive = async ({ app, url }: TestNode, query = '') =>
@@ -101,25 +100,21 @@ test.for([
   expect((await get((await stockedShop()).app, rest)).status).toBe(400)
 })
 
-test(
-  'the archive has each PDF and the exports, but no document that is issued meanwhile',
-  scale,
-  async () => {
-    const { app, month } = await setUp()
-    const csv = await fetchFrom(app, '/api/admin/invoices/export', { headers: asAdmin })
-    const response = await openArchive(app)
-    await buyLamps(app)
-    const files = await unzip(response)
-    expect(Object.keys(files)).toEqual([
-      ...['sales', 'taxes', 'documents'].map((name) => `${name}-${month}.csv`),
-      ...['INV-000001', 'INV-000002', 'CN-000001'].map((number) => `${number}.pdf`),
-    ])
-    expect(strFromU8(files[`documents-${month}.csv`]!).trim()).toBe(csv.text.trim())
-    expect((await download(app, '/api/admin/invoices/CN-000001/pdf')).equals(files['CN-000001.pdf']!)).toBe(
-      true,
-    )
-  },
-)
+test('the archive has each PDF and the exports, but no document that is issued meanwhile', async () => {
+  const { app, month } = await setUp()
+  const csv = await fetchFrom(app, '/api/admin/invoices/export', { headers: asAdmin })
+  const response = await openArchive(app)
+  await buyLamps(app)
+  const files = await unzip(response)
+  expect(Object.keys(files)).toEqual([
+    ...['sales', 'taxes', 'documents'].map((name) => `${name}-${month}.csv`),
+    ...['INV-000001', 'INV-000002', 'CN-000001'].map((number) => `${number}.pdf`),
+  ])
+  expect(strFromU8(files[`documents-${month}.csv`]!).trim()).toBe(csv.text.trim())
+  expect((await download(app, '/api/admin/invoices/CN-000001/pdf')).equals(files['CN-000001.pdf']!)).toBe(
+    true,
+  )
+})
 
 test('the archive of a day has the documents with that printed date', async () => {
   stubPdfs()
@@ -151,7 +146,7 @@ test('a PDF that fails, or a document that is missing, fails the download', asyn
   await expect((await openArchive(app)).bytes()).rejects.toThrow('differ from their sums')
 })
 
-test('a download outlasts a failover', scale, async () => {
+test('a download outlasts a failover', async () => {
   const { app } = await setUp()
   stubPdfs()
   vi.spyOn(app.node.invoices, 'list').mockRejectedValueOnce(new SoukError('no-primary', 'election'))
@@ -170,7 +165,7 @@ test('PDFs are rendered only as fast as they are read, for at most two downloads
   expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(9)
 })
 
-test('an archive can have more entries than a classic ZIP file counts', scale, async () => {
+test('an archive can have more entries than a classic ZIP file counts', async () => {
   async function* entries() {
     for (let number = 0; number < 65_540; number += 1) yield { name: `${number}`, input: `${number}` }
   }

@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** What an anonymous client gets and learns by ordering without paying. */
 
 import { randomUUID } from 'node:crypto'

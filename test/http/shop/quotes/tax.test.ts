@@ -252,38 +252,29 @@ describe('a table from WooCommerce', () => {
     expect(settings().taxRates).toEqual([])
   })
 
-  test(
-    'with all ZIP codes replaces only its country, and outlasts other edits',
-    { tags: 'scale' },
-    async () => {
-      const { clerk, call, fill, importRates, findRate, settings } = await openShop()
-      await importRates('DE,,,,19', 'US,,,,0,,,,not-registered', 'US,OH,,,5')
-      const zip = (index: number): string => String(10_000 + 2 * index)
-      const lines = Array.from(
-        { length: 40_000 },
-        (_, index) =>
-          `US,OH,${zip(index)},TOWN OF ${index},${(5_000 + (index % 4_000)) / 1_000},County ${index},1,0,0,`,
-      )
-      expect((await importRates(...lines)).json).toMatchObject({ rates: 0, postalRates: 40_000 })
-      expect(settings().taxRates).toMatchObject([
-        { country: 'DE' },
-        { exemption: { reason: 'not-registered' } },
-      ])
-      await fill(table, {})
-      await call('PUT', 'checkout-settings', { country: 'US' })
-      const findZip = (postalCode: string) => findRate({ country: 'US', region: 'OH', postalCode })?.rate
-      expect([zip(0), zip(20_500), zip(39_999), '10001'].map(findZip)).toEqual([
-        '5',
-        '5.5',
-        '8.999',
-        undefined,
-      ])
-      expect((await clerk.get(`/admin/tax/US?q=${zip(20_500)}`)).text).toContain('County 20500')
-      await clerk.post('/admin/tax/import/delete', {})
-      expect(findZip(zip(0))).toBeUndefined()
-      expect(settings().postalRates).toBeNull()
-    },
-  )
+  test('with all ZIP codes replaces only its country, and outlasts other edits', async () => {
+    const { clerk, call, fill, importRates, findRate, settings } = await openShop()
+    await importRates('DE,,,,19', 'US,,,,0,,,,not-registered', 'US,OH,,,5')
+    const zip = (index: number): string => String(10_000 + 2 * index)
+    const lines = Array.from(
+      { length: 40_000 },
+      (_, index) =>
+        `US,OH,${zip(index)},TOWN OF ${index},${(5_000 + (index % 4_000)) / 1_000},County ${index},1,0,0,`,
+    )
+    expect((await importRates(...lines)).json).toMatchObject({ rates: 0, postalRates: 40_000 })
+    expect(settings().taxRates).toMatchObject([
+      { country: 'DE' },
+      { exemption: { reason: 'not-registered' } },
+    ])
+    await fill(table, {})
+    await call('PUT', 'checkout-settings', { country: 'US' })
+    const findZip = (postalCode: string) => findRate({ country: 'US', region: 'OH', postalCode })?.rate
+    expect([zip(0), zip(20_500), zip(39_999), '10001'].map(findZip)).toEqual(['5', '5.5', '8.999', undefined])
+    expect((await clerk.get(`/admin/tax/US?q=${zip(20_500)}`)).text).toContain('County 20500')
+    await clerk.post('/admin/tax/import/delete', {})
+    expect(findZip(zip(0))).toBeUndefined()
+    expect(settings().postalRates).toBeNull()
+  })
 })
 
 test('a corrected address is refused if it has another tax', async () => {

@@ -15,7 +15,7 @@ function send(app: TestNode, name: string, json: object, key?: string) {
 const put = (app: TestNode, handle: string, json: object) =>
   fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
 
-test('a node that may lack a variant does not say that there is none', { tags: 'scale' }, async () => {
+test('a node that may lack a variant does not say that there is none', async () => {
   const { cluster, apps } = await startShop({ nodes: 3 })
   const [first, , last] = apps as [TestNode, TestNode, TestNode]
   await vi.waitUntil(() => cluster.voters().length === 3, 10_000)

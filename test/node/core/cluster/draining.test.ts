@@ -35,7 +35,7 @@ describe('a home server whose disk is full', () => {
     for (const at of cluster.hosts) expect(await cluster.findHome(user, at)).toBe(node)
   })
 
-  test('moves idle users away, and gets no users until there is space', { tags: 'scale' }, async () => {
+  test('moves idle users away, and gets no users until there is space', async () => {
     cluster = await stockedCluster(3)
     const home = cluster.host('n1')
     const users = await createGuestsAt(home, 5)

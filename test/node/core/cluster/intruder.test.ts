@@ -55,32 +55,28 @@ test('a node that long reaches only the intruder neither adopts nor spreads its 
   expect(cluster.violations).toEqual([])
 })
 
-test(
-  'a node that was offline while all members were replaced finds the new ones through --join',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await startCluster({ nodes: 3 })
-    const [away, ...old] = cluster.hosts as [Host, ...Host[]]
-    await cluster.waitFor('three voters', () => cluster.voters().length === 3)
-    away.kill()
-    const added = [cluster.addHost(), cluster.addHost(), cluster.addHost()]
-    for (const host of added) host.start()
-    const isHome = (host: Host): boolean => host.incarnation?.api.cluster.view().members.length === 6
-    await cluster.waitFor('all have joined', () => [...old, ...added].every(isHome))
-    for (const host of old) {
-      const { api } = (added[0] as Host).running
-      await cluster.run(api.cluster.removeMember(host.name))
-      host.isRemoved = true
-      await cluster.runFor(5_000)
-      host.kill()
-    }
-    away.nodeConfig = { ...away.nodeConfig, join: added.map(({ nodeConfig }) => nodeConfig.p2p) }
-    away.start()
-    const knows = (): boolean => away.api.cluster.view().members.length === 4
-    await cluster.waitFor('it knows the new members', () => knows() && away.api.cluster.ready().ready)
-    expect(cluster.violations).toEqual([])
-  },
-)
+test('a node that was offline while all members were replaced finds the new ones through --join', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const [away, ...old] = cluster.hosts as [Host, ...Host[]]
+  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
+  away.kill()
+  const added = [cluster.addHost(), cluster.addHost(), cluster.addHost()]
+  for (const host of added) host.start()
+  const isHome = (host: Host): boolean => host.incarnation?.api.cluster.view().members.length === 6
+  await cluster.waitFor('all have joined', () => [...old, ...added].every(isHome))
+  for (const host of old) {
+    const { api } = (added[0] as Host).running
+    await cluster.run(api.cluster.removeMember(host.name))
+    host.isRemoved = true
+    await cluster.runFor(5_000)
+    host.kill()
+  }
+  away.nodeConfig = { ...away.nodeConfig, join: added.map(({ nodeConfig }) => nodeConfig.p2p) }
+  away.start()
+  const knows = (): boolean => away.api.cluster.view().members.length === 4
+  await cluster.waitFor('it knows the new members', () => knows() && away.api.cluster.ready().ready)
+  expect(cluster.violations).toEqual([])
+})
 
 test('a node that starts while only the intruder is up does not trust it', async () => {
   const cluster = await startCluster({ nodes: 3 })

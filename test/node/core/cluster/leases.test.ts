@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
 
 import { expect, test } from 'vitest'
@@ -57,7 +55,7 @@ test('no change fails during repeated primary transfers', async () => {
   expect(done).toBeGreaterThan(30)
 })
 
-test('no change fails during repeated graceful restarts of the primary', { tags: 'scale' }, async () => {
+test('no change fails during repeated graceful restarts of the primary', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await threeVoters(cluster)
   let stopping: Host | null = null
@@ -127,30 +125,26 @@ test('a new primary handles queued proposals as soon as it is elected, without a
   expect(Math.max(...lateMs)).toBeLessThan(40)
 })
 
-test(
-  'a proposal to an unresponsive primary is retried as soon as a successor is known',
-  { tags: 'scale' },
-  async () => {
-    for (let seed = 1; seed <= 5; seed += 1) {
-      const cluster = await startCluster({ nodes: 3, seed })
-      const { primary, others } = await threeVoters(cluster)
-      const before = primary.stores.shop.versions.current().version
-      cluster.network.pause(primary.id)
-      const changes = others.map((host) => changeCatalog(host))
-      const leads = (host: Host): boolean => host.parts.raftDriver.isPrimary()
-      await cluster.waitFor('another primary', () => others.some(leads))
-      const electedMs = cluster.nowMs
-      const versions = await cluster.run(Promise.all(changes))
-      // Far below the 1.5 s timeout of one attempt.
-      expect(cluster.nowMs - electedMs).toBeLessThan(150)
-      expect(versions.toSorted((one, other) => one - other)).toEqual([before + 1, before + 2])
-      cluster.network.resume(primary.id)
-      await cluster.waitFor('it has them too', () =>
-        [primary, ...others].every((host) => host.stores.shop.versions.current().version === before + 2),
-      )
-    }
-  },
-)
+test('a proposal to an unresponsive primary is retried as soon as a successor is known', async () => {
+  for (let seed = 1; seed <= 5; seed += 1) {
+    const cluster = await startCluster({ nodes: 3, seed })
+    const { primary, others } = await threeVoters(cluster)
+    const before = primary.stores.shop.versions.current().version
+    cluster.network.pause(primary.id)
+    const changes = others.map((host) => changeCatalog(host))
+    const leads = (host: Host): boolean => host.parts.raftDriver.isPrimary()
+    await cluster.waitFor('another primary', () => others.some(leads))
+    const electedMs = cluster.nowMs
+    const versions = await cluster.run(Promise.all(changes))
+    // Far below the 1.5 s timeout of one attempt.
+    expect(cluster.nowMs - electedMs).toBeLessThan(150)
+    expect(versions.toSorted((one, other) => one - other)).toEqual([before + 1, before + 2])
+    cluster.network.resume(primary.id)
+    await cluster.waitFor('it has them too', () =>
+      [primary, ...others].every((host) => host.stores.shop.versions.current().version === before + 2),
+    )
+  }
+})
 
 test('a member that comes back from a partition does not disturb a healthy primary', async () => {
   const cluster = await startCluster({ nodes: 3 })

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** A relay masks a partial partition. A node without any route to the primary goes out of service. */
 
 import { expect, test } from 'vitest'

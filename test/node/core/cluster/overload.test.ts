@@ -99,7 +99,7 @@ test('a lower weight moves users like a lower capacity, and no more than necessa
   }
 })
 
-test('the primary commits the weight, and every node uses it for placement', { tags: 'scale' }, async () => {
+test('the primary commits the weight, and every node uses it for placement', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const busy = cluster.hosts.find((host) => host !== cluster.primary)

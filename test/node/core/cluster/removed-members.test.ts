@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Members that were offline when they were removed. */
 
 import { expect, test } from 'vitest'

@@ -84,7 +84,7 @@ test('a voter that cannot store the log reports a log backlog, and each data kin
   await cluster.poll('all is well', () => primary.api.cluster.view().condition.state === 'well')
 })
 
-test('a removed member is settled only when the others have its carts', { tags: 'scale' }, async () => {
+test('a removed member is settled only when the others have its carts', async () => {
   const cluster = await stockedCluster(4, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
   const [first, leaving] = cluster.hosts as [Host, Host]
   const users = Array.from({ length: 150 }, () => cluster.findGuestWithServerSet(leaving.name))

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Voter selection as members join, die and are removed, with simulated nodes. */
 
 import { expect, test } from 'vitest'
@@ -186,60 +184,52 @@ test('a voter is replaced before its removal, even as the only voter or on a rep
   await cluster.run(changeCatalog(other))
 })
 
-test(
-  'a voter is replaced only after it has been down for --replace-voter-after',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await startCluster({ nodes: 4 })
-    await waitForVoters(cluster, 3)
-    const voters = cluster.voters()
-    const counts = watchCounts(cluster)
-    const away = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
-    const spare = cluster.hosts.find((host) => !voters.includes(host.name)) as Host
-    away.kill({ dark: true })
-    await cluster.runFor(replaceVoterAfterMs - 5_000)
-    expect(cluster.voters()).toEqual(voters)
-    away.start()
-    await cluster.runFor(replaceVoterAfterMs)
-    expect(cluster.voters()).toEqual(voters)
-    away.kill({ dark: true })
-    await cluster.waitFor('it is replaced', () => cluster.voters().includes(spare.name))
-    expect(cluster.voters()).not.toContain(away.name)
-    // The count never drops, because the replacement is promoted before the dead voter is removed.
-    expect([...counts].sort((a, b) => a - b)).toEqual([3, 4])
-    await cluster.run(changeCatalog(spare))
-    away.start()
-    await cluster.runFor(10_000)
-    expect(cluster.voters()).toHaveLength(3)
-    expect(cluster.voters()).not.toContain(away.name)
-    await cluster.waitFor('the returned one lives on gossip', () => {
-      const versions = cluster.hosts.map((host) => host.stores.shop.versions.current().version)
-      return new Set(versions).size === 1
-    })
-  },
-)
+test('a voter is replaced only after it has been down for --replace-voter-after', async () => {
+  const cluster = await startCluster({ nodes: 4 })
+  await waitForVoters(cluster, 3)
+  const voters = cluster.voters()
+  const counts = watchCounts(cluster)
+  const away = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
+  const spare = cluster.hosts.find((host) => !voters.includes(host.name)) as Host
+  away.kill({ dark: true })
+  await cluster.runFor(replaceVoterAfterMs - 5_000)
+  expect(cluster.voters()).toEqual(voters)
+  away.start()
+  await cluster.runFor(replaceVoterAfterMs)
+  expect(cluster.voters()).toEqual(voters)
+  away.kill({ dark: true })
+  await cluster.waitFor('it is replaced', () => cluster.voters().includes(spare.name))
+  expect(cluster.voters()).not.toContain(away.name)
+  // The count never drops, because the replacement is promoted before the dead voter is removed.
+  expect([...counts].sort((a, b) => a - b)).toEqual([3, 4])
+  await cluster.run(changeCatalog(spare))
+  away.start()
+  await cluster.runFor(10_000)
+  expect(cluster.voters()).toHaveLength(3)
+  expect(cluster.voters()).not.toContain(away.name)
+  await cluster.waitFor('the returned one lives on gossip', () => {
+    const versions = cluster.hosts.map((host) => host.stores.shop.versions.current().version)
+    return new Set(versions).size === 1
+  })
+})
 
-test(
-  'neither a pause of the primary nor a failover restarts the wait for a dead voter',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await startCluster({ nodes: 6 })
-    await waitForVoters(cluster, 5)
-    const voters = cluster.voters()
-    const dead = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
-    dead.kill({ dark: true })
-    for (const isAlone of [false, true, false, true]) {
-      await cluster.runFor(replaceVoterAfterMs / 3)
-      const paused = isAlone ? [cluster.primary as Host] : cluster.up
-      for (const { id } of paused) cluster.network.pause(id)
-      await cluster.runFor(2_000)
-      for (const { id } of paused) cluster.network.resume(id)
-    }
+test('neither a pause of the primary nor a failover restarts the wait for a dead voter', async () => {
+  const cluster = await startCluster({ nodes: 6 })
+  await waitForVoters(cluster, 5)
+  const voters = cluster.voters()
+  const dead = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
+  dead.kill({ dark: true })
+  for (const isAlone of [false, true, false, true]) {
     await cluster.runFor(replaceVoterAfterMs / 3)
-    expect(cluster.voters()).toHaveLength(5)
-    expect(cluster.voters()).not.toContain(dead.name)
-  },
-)
+    const paused = isAlone ? [cluster.primary as Host] : cluster.up
+    for (const { id } of paused) cluster.network.pause(id)
+    await cluster.runFor(2_000)
+    for (const { id } of paused) cluster.network.resume(id)
+  }
+  await cluster.runFor(replaceVoterAfterMs / 3)
+  expect(cluster.voters()).toHaveLength(5)
+  expect(cluster.voters()).not.toContain(dead.name)
+})
 
 test('a dead voter stays a voter if there is no replacement', async () => {
   const cluster = await startCluster({ nodes: 3 })
@@ -252,32 +242,28 @@ test('a dead voter stays a voter if there is no replacement', async () => {
   await cluster.run(changeCatalog(cluster.primary as Host))
 })
 
-test(
-  'a non-voter becomes a voter even if broadcasts arrive faster than a snapshot transfer',
-  { tags: 'scale' },
-  async () => {
-    const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
-    const cluster = await startCluster({ nodes: 2, eligible: 1, limits })
-    await waitForVoters(cluster, 1)
-    const primary = cluster.primary as Host
-    // Enough changes to compact the log, so that a new voter needs a snapshot.
-    for (let count = 0; count < 50; count += 1) await cluster.run(changeCatalog(primary))
-    Object.assign(cluster.network.nodeConfig, { delayMinMs: 25, delayMaxMs: 25 })
-    let isWriting = true
-    const write = async (): Promise<void> => {
-      for (; isWriting; await cluster.sleep(10)) await changeCatalog(primary)
-    }
-    const writing = write()
-    const [, member] = cluster.hosts as [Host, Host]
-    void member.api.cluster.patchMember(member.name, { eligible: true })
-    cluster.addHost().start()
-    await cluster.waitFor('three voters', () => cluster.voters().length === 3)
-    isWriting = false
-    await cluster.run(writing)
-    await cluster.waitFor('all have the same', () => {
-      const digests = cluster.hosts.map((host) => host.stores.shop.versions.current().digest)
-      return new Set(digests).size === 1
-    })
-    expect(cluster.totals().get('snapshots_sent_total')).toBeGreaterThanOrEqual(2)
-  },
-)
+test('a non-voter becomes a voter even if broadcasts arrive faster than a snapshot transfer', async () => {
+  const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 2, eligible: 1, limits })
+  await waitForVoters(cluster, 1)
+  const primary = cluster.primary as Host
+  // Enough changes to compact the log, so that a new voter needs a snapshot.
+  for (let count = 0; count < 50; count += 1) await cluster.run(changeCatalog(primary))
+  Object.assign(cluster.network.nodeConfig, { delayMinMs: 25, delayMaxMs: 25 })
+  let isWriting = true
+  const write = async (): Promise<void> => {
+    for (; isWriting; await cluster.sleep(10)) await changeCatalog(primary)
+  }
+  const writing = write()
+  const [, member] = cluster.hosts as [Host, Host]
+  void member.api.cluster.patchMember(member.name, { eligible: true })
+  cluster.addHost().start()
+  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
+  isWriting = false
+  await cluster.run(writing)
+  await cluster.waitFor('all have the same', () => {
+    const digests = cluster.hosts.map((host) => host.stores.shop.versions.current().digest)
+    return new Set(digests).size === 1
+  })
+  expect(cluster.totals().get('snapshots_sent_total')).toBeGreaterThanOrEqual(2)
+})

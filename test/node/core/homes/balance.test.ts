@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
 
 import { describe, expect, test } from 'vitest'
@@ -71,39 +69,35 @@ describe.each([
   ['equal', [1, 1, 1, 1, 1]],
   ['unequal', [2, 1, 1, 3, 1]],
 ])('with %s capacities', (_name, capacities) => {
-  test(
-    `${guests} guests come through random nodes; a node is killed and replaced`,
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(5, { capacities })
-      const users = Array.from({ length: guests }, () => cluster.guest())
-      await forEach(users, (user) => anyNode().parts.homes.assign(user))
-      // The sampling error is larger with fewer guests.
-      expectEven(users, 'after they came', differenceMax * Math.sqrt(5_000 / guests))
-      const moves: Move[] = []
-      for (const host of cluster.up) recordMoves(host, moves)
-      const joined = await cluster.replace(cluster.host('n3'))
-      recordMoves(joined, moves)
-      // Only active users count, so some keep making requests.
-      const active = users.slice(0, activeGuests)
-      for (let round = 0; round < 9; round += 1) {
-        await forEach(active, request)
-        await cluster.runFor(4_000)
-      }
-      expectEven(active, 'after the replacement')
-      expect(cluster.totals().get('migrations_total')).toBeLessThanOrEqual(moves.length)
-      const isReturn = (move: Move, index: number): boolean =>
-        moves.slice(0, index).some(({ user, from }) => user === move.user && from === move.to)
-      expect(moves.filter(isReturn)).toEqual([])
-      // The last guests to arrive still count as active at the replacement, so they move if it changes their
-      // server set.
-      const balancing = moves.filter(({ isForced }) => !isForced)
-      expect(balancing.filter(({ user }) => !active.includes(user))).toEqual([])
-      // The margin is for the dead member's users, whose new homes are not even either.
-      const share = (active.length * joined.nodeConfig.capacity) / capacities.reduce((sum, one) => sum + one)
-      expect(balancing.length).toBeLessThan(1.5 * share)
-    },
-  )
+  test(`${guests} guests come through random nodes; a node is killed and replaced`, async () => {
+    cluster = await stockedCluster(5, { capacities })
+    const users = Array.from({ length: guests }, () => cluster.guest())
+    await forEach(users, (user) => anyNode().parts.homes.assign(user))
+    // The sampling error is larger with fewer guests.
+    expectEven(users, 'after they came', differenceMax * Math.sqrt(5_000 / guests))
+    const moves: Move[] = []
+    for (const host of cluster.up) recordMoves(host, moves)
+    const joined = await cluster.replace(cluster.host('n3'))
+    recordMoves(joined, moves)
+    // Only active users count, so some keep making requests.
+    const active = users.slice(0, activeGuests)
+    for (let round = 0; round < 9; round += 1) {
+      await forEach(active, request)
+      await cluster.runFor(4_000)
+    }
+    expectEven(active, 'after the replacement')
+    expect(cluster.totals().get('migrations_total')).toBeLessThanOrEqual(moves.length)
+    const isReturn = (move: Move, index: number): boolean =>
+      moves.slice(0, index).some(({ user, from }) => user === move.user && from === move.to)
+    expect(moves.filter(isReturn)).toEqual([])
+    // The last guests to arrive still count as active at the replacement, so they move if it changes their
+    // server set.
+    const balancing = moves.filter(({ isForced }) => !isForced)
+    expect(balancing.filter(({ user }) => !active.includes(user))).toEqual([])
+    // The margin is for the dead member's users, whose new homes are not even either.
+    const share = (active.length * joined.nodeConfig.capacity) / capacities.reduce((sum, one) => sum + one)
+    expect(balancing.length).toBeLessThan(1.5 * share)
+  })
 })
 
 describe('a member that was drained and is back', () => {

@@ -153,19 +153,15 @@ test('a node that the home servers don’t know as a member yet responds 503, no
   await expect(cluster.run(app.api.carts.change(user, lamp))).rejects.toMatchObject({ code: 'no-home' })
 })
 
-test(
-  'an overloaded home server responds with overloaded, and no takeover happens',
-  { tags: 'scale' },
-  async () => {
-    cluster = await stockedCluster(5)
-    const { user, home, app } = await shopper()
-    cutFromReplicas(home, app)
-    const changes = Array.from({ length: 600 }, () => app.api.carts.change(user, lamp))
-    const results = await cluster.run(Promise.allSettled(changes))
-    const refused = results.filter(({ status }) => status === 'rejected')
-    expect(refused.length).toBeGreaterThan(50)
-    for (const result of refused)
-      expect(result).toMatchObject({ reason: { code: 'overloaded', retryAfterSeconds: 1 } })
-    expect(home.parts.homes.isHome(user)).toBe(true)
-  },
-)
+test('an overloaded home server responds with overloaded, and no takeover happens', async () => {
+  cluster = await stockedCluster(5)
+  const { user, home, app } = await shopper()
+  cutFromReplicas(home, app)
+  const changes = Array.from({ length: 600 }, () => app.api.carts.change(user, lamp))
+  const results = await cluster.run(Promise.allSettled(changes))
+  const refused = results.filter(({ status }) => status === 'rejected')
+  expect(refused.length).toBeGreaterThan(50)
+  for (const result of refused)
+    expect(result).toMatchObject({ reason: { code: 'overloaded', retryAfterSeconds: 1 } })
+  expect(home.parts.homes.isHome(user)).toBe(true)
+})

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Home server selection: the pure function, then simulated nodes. */
 
 import { describe, expect, test } from 'vitest'

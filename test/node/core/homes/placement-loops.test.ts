@@ -43,42 +43,38 @@ const respondedWithinMs = 9_000
 // Ten rounds during the second of retrying an unreachable set, and a few before.
 const forwardedMax = 14
 
-test(
-  'a request is served or refused in time despite conflicting assignments',
-  { tags: 'scale' },
-  async () => {
-    const ends = new Map<string, number>()
-    for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
-      const cluster = await stockedCluster(5, { seed })
-      const user = await confuse(cluster, seed)
-      for (const at of cluster.hosts.filter((node) => node.isUp)) {
-        cluster.sent.length = 0
-        const beganAtMs = cluster.nowMs
-        let end: string
-        try {
-          const node = await cluster.findHome(user, at)
-          end = node === at ? 'served here' : 'served elsewhere'
-          expect(node.parts.homes.serverSet(user), `seed ${seed}`).toContain(node.id)
-        } catch (error) {
-          if (!isSoukError(error)) throw new Error(`seed ${seed} at ${at.name}`, { cause: error })
-          end = error.code
-        }
-        ends.set(end, (ends.get(end) ?? 0) + 1)
-        const tookMs = cluster.nowMs - beganAtMs
-        const where = `seed ${seed} at ${at.name}: ${end}`
-        expect(tookMs, `${where}`).toBeLessThan(end.startsWith('served') ? servedWithinMs : respondedWithinMs)
-        const passedOn = cluster.sent.filter(({ request }) => request.kind === 'cart-view')
-        expect(passedOn.length, `${where}`).toBeLessThanOrEqual(forwardedMax)
-        expect(new Set(passedOn.map(({ from }) => from)).size, `${where}`).toBeLessThanOrEqual(1)
+test('a request is served or refused in time despite conflicting assignments', async () => {
+  const ends = new Map<string, number>()
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+    const cluster = await stockedCluster(5, { seed })
+    const user = await confuse(cluster, seed)
+    for (const at of cluster.hosts.filter((node) => node.isUp)) {
+      cluster.sent.length = 0
+      const beganAtMs = cluster.nowMs
+      let end: string
+      try {
+        const node = await cluster.findHome(user, at)
+        end = node === at ? 'served here' : 'served elsewhere'
+        expect(node.parts.homes.serverSet(user), `seed ${seed}`).toContain(node.id)
+      } catch (error) {
+        if (!isSoukError(error)) throw new Error(`seed ${seed} at ${at.name}`, { cause: error })
+        end = error.code
       }
+      ends.set(end, (ends.get(end) ?? 0) + 1)
+      const tookMs = cluster.nowMs - beganAtMs
+      const where = `seed ${seed} at ${at.name}: ${end}`
+      expect(tookMs, `${where}`).toBeLessThan(end.startsWith('served') ? servedWithinMs : respondedWithinMs)
+      const passedOn = cluster.sent.filter(({ request }) => request.kind === 'cart-view')
+      expect(passedOn.length, `${where}`).toBeLessThanOrEqual(forwardedMax)
+      expect(new Set(passedOn.map(({ from }) => from)).size, `${where}`).toBeLessThanOrEqual(1)
     }
-    // Check coverage: every outcome occurs.
-    expect([...ends.keys()].sort()).toEqual(['no-home', 'served elsewhere', 'served here'])
-  },
-)
+  }
+  // Check coverage: every outcome occurs.
+  expect([...ends.keys()].sort()).toEqual(['no-home', 'served elsewhere', 'served here'])
+})
 
-test('after the faults end, all nodes converge on one home server', { tags: 'scale' }, async () => {
-  for (let seed = firstSeed; seed < firstSeed + cases(40); seed += 1) {
+test('after the faults end, all nodes converge on one home server', async () => {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const cluster = await stockedCluster(5, { seed })
     const user = await confuse(cluster, seed)
     cluster.heal()

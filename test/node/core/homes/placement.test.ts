@@ -104,7 +104,7 @@ describe('the least loaded member', () => {
 })
 
 /** Compares the server sets of 6,000 users before and after a join. */
-test('a new member takes its fair share of slots, and no other slot changes', { tags: 'scale' }, () => {
+test('a new member takes its fair share of slots, and no other slot changes', () => {
   for (const count of [3, 5, 10, 25]) {
     const before = members(count)
     const after = members(count + 1)

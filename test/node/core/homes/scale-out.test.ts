@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Counts what a visit costs and where it is served, as the cluster grows. */
 
 import { describe, expect, test, vi } from 'vitest'
@@ -38,29 +36,25 @@ async function measureBusiest(entries: readonly Host[], rate: number, seconds: n
   return { most: Math.max(...counts.values()) / mean, least: Math.min(...counts.values()) / mean }
 }
 
-test(
-  'with 12 nodes in three zones, visits need no lookup and stay in their zone',
-  { tags: 'scale' },
-  async () => {
-    cluster = await stockedCluster(12, { zones: 'abcabcabcabc', eligible: 3 })
-    await cluster.runFor(3_000)
-    cluster.sent.length = 0
-    const visits = 90
-    let near = 0
-    for (let count = 0; count < visits; count += 1) {
-      const entry = cluster.random.pick(cluster.up)
-      const session = await cluster.run(createGuest(entry))
-      if (cluster.host(session.home).nodeConfig.zone === entry.nodeConfig.zone) near += 1
-      const at = cluster.random.pick(cluster.up)
-      at.api.hintHome(session.user, session.home)
-      await cluster.run(at.api.carts.change(session.user, lamp))
-      expect((await cluster.run(read(session, cluster.random.pick(cluster.up)))).total).toBe(1_000)
-    }
-    expect(countSent('home-lookup', 'cart-pull', 'ping')).toBe(0)
-    expect(countSent('home-assume')).toBeLessThan(visits / 3)
-    expect(near).toBe(visits)
-  },
-)
+test('with 12 nodes in three zones, visits need no lookup and stay in their zone', async () => {
+  cluster = await stockedCluster(12, { zones: 'abcabcabcabc', eligible: 3 })
+  await cluster.runFor(3_000)
+  cluster.sent.length = 0
+  const visits = 90
+  let near = 0
+  for (let count = 0; count < visits; count += 1) {
+    const entry = cluster.random.pick(cluster.up)
+    const session = await cluster.run(createGuest(entry))
+    if (cluster.host(session.home).nodeConfig.zone === entry.nodeConfig.zone) near += 1
+    const at = cluster.random.pick(cluster.up)
+    at.api.hintHome(session.user, session.home)
+    await cluster.run(at.api.carts.change(session.user, lamp))
+    expect((await cluster.run(read(session, cluster.random.pick(cluster.up)))).total).toBe(1_000)
+  }
+  expect(countSent('home-lookup', 'cart-pull', 'ping')).toBe(0)
+  expect(countSent('home-assume')).toBeLessThan(visits / 3)
+  expect(near).toBe(visits)
+})
 
 test('a guest who never uses a cart costs no message and no disk write', async () => {
   cluster = await stockedCluster(5)
@@ -84,7 +78,7 @@ describe('an assignment that is only in memory', () => {
     return { home, session: await cluster.run(createGuest(home)) }
   }
 
-  test('is replaced after a restart, and all nodes then use one home server', { tags: 'scale' }, async () => {
+  test('is replaced after a restart, and all nodes then use one home server', async () => {
     const { home, session } = await arrive()
     home.kill()
     home.start()
@@ -151,7 +145,7 @@ test('an account moves to the zone of a login only if it has been idle', async (
 })
 
 describe('new users', () => {
-  test('are spread even if one node gets all requests', { tags: 'scale' }, async () => {
+  test('are spread even if one node gets all requests', async () => {
     cluster = await stockedCluster(4)
     expect((await measureBusiest([cluster.host('n1')], 20, 30)).most).toBeLessThan(1.25)
   })

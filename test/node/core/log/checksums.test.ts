@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** A log entry that has changed on disk is never applied or replicated. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /**
  * The Raft driver on a slow, full or failing disk. Except for a primary's appends, no message is sent before
  * it is durable, and no acknowledged entry is lost.

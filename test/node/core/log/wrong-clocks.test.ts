@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Wall clocks that are weeks off, tested on whole nodes with their HTTP apps in virtual time. */
 
 import { expect, test } from 'vitest'
@@ -58,28 +56,24 @@ async function shop(task: (cluster: SimulatedCluster) => Promise<void>): Promise
   await task(cluster)
 }
 
-test(
-  'no cart or session expires when all clocks are 40 days ahead for 70 seconds',
-  { tags: 'scale' },
-  async () => {
-    await shop(async (cluster) => {
-      const guests: Guest[] = []
-      for (const host of cluster.hosts) guests.push(await guestWithCart(cluster, host))
-      for (const host of cluster.hosts) host.setClock(weeksMs)
-      await cluster.runFor(70_000)
-      for (const guest of guests) expect(await statuses(cluster, guest)).toEqual([200, 200, 200])
-      for (const host of cluster.hosts) host.setClock(0)
-      await cluster.runFor(70_000)
-      for (const guest of guests) {
-        expect(await statuses(cluster, guest)).toEqual([200, 200, 200])
-        const held = cluster
-          .incarnations()
-          .filter(({ incarnation }) => incarnation.stores.local.carts.head(guest.user) !== null)
-        expect(held).toHaveLength(3)
-      }
-    })
-  },
-)
+test('no cart or session expires when all clocks are 40 days ahead for 70 seconds', async () => {
+  await shop(async (cluster) => {
+    const guests: Guest[] = []
+    for (const host of cluster.hosts) guests.push(await guestWithCart(cluster, host))
+    for (const host of cluster.hosts) host.setClock(weeksMs)
+    await cluster.runFor(70_000)
+    for (const guest of guests) expect(await statuses(cluster, guest)).toEqual([200, 200, 200])
+    for (const host of cluster.hosts) host.setClock(0)
+    await cluster.runFor(70_000)
+    for (const guest of guests) {
+      expect(await statuses(cluster, guest)).toEqual([200, 200, 200])
+      const held = cluster
+        .incarnations()
+        .filter(({ incarnation }) => incarnation.stores.local.carts.head(guest.user) !== null)
+      expect(held).toHaveLength(3)
+    }
+  })
+})
 
 test.each([weeksMs, -weeksMs])(
   'a node that boots with its clock off by %d ms accepts valid sessions and rejects revoked ones',
@@ -108,21 +102,17 @@ test.each([weeksMs, -weeksMs])(
   },
 )
 
-test(
-  'an idle cluster persists cluster time periodically, also on a non-voter',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await startCluster({ nodes: 2, eligible: 1 })
-    const kept = (): number[] =>
-      cluster.incarnations().map(({ incarnation }) => incarnation.stores.shop.clusterTimeMs())
-    await cluster.runFor(30_000)
-    const before = kept()
-    const checks = (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex
-    await cluster.fastForward(2 * clusterTimePersistIntervalMs)
-    for (const [index, timeMs] of kept().entries())
-      expect(timeMs - (before[index] ?? 0)).toBeGreaterThan(clusterTimePersistIntervalMs / 2)
-    expect(
-      (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex - checks,
-    ).toBeLessThanOrEqual(4)
-  },
-)
+test('an idle cluster persists cluster time periodically, also on a non-voter', async () => {
+  const cluster = await startCluster({ nodes: 2, eligible: 1 })
+  const kept = (): number[] =>
+    cluster.incarnations().map(({ incarnation }) => incarnation.stores.shop.clusterTimeMs())
+  await cluster.runFor(30_000)
+  const before = kept()
+  const checks = (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex
+  await cluster.fastForward(2 * clusterTimePersistIntervalMs)
+  for (const [index, timeMs] of kept().entries())
+    expect(timeMs - (before[index] ?? 0)).toBeGreaterThan(clusterTimePersistIntervalMs / 2)
+  expect(
+    (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex - checks,
+  ).toBeLessThanOrEqual(4)
+})

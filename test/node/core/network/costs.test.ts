@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */

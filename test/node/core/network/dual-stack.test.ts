@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /** Nodes connect over IPv4, IPv6, and names that have addresses of both families. */

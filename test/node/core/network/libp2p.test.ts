@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /**

@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /** A peer without the cluster secret learns nothing from a node and can't stay connected. */

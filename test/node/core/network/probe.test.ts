@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /** Which TCP probe results prove that a process is gone. */

@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag deadlines
 
 /** The contract of every Transport: the same tests on loopback and on the simulated network. */

@@ -61,30 +61,26 @@ test('a failed checkpoint makes the next transaction fail fatally', async () => 
   connection.close()
 })
 
-test(
-  'a write never copies a long reader’s backlog, but copies the last pages so that the WAL restarts',
-  { tags: 'scale' },
-  () => {
-    const begin = vi.spyOn(Checkpointer.prototype, 'begin').mockReturnValue()
-    const connection = open()
-    using reader = closing(new Database(connection.file))
-    using thread = closing(new Database(connection.file))
-    const beginReading = () => reader.exec('BEGIN; SELECT 1 FROM pages')
-    beginReading()
-    write(connection, 170)
-    reader.exec('COMMIT')
-    begin.mockClear()
-    write(connection, 16)
-    expect(moved(connection)).toBeLessThan(1_000)
-    expect(begin).toHaveBeenCalled()
-    // The thread's checkpoint misses the transaction that commits while it runs.
-    beginReading()
-    write(connection, 1)
-    thread.pragma('wal_checkpoint(PASSIVE)')
-    reader.exec('COMMIT')
-    write(connection, 1)
-    expect(connection.one<{ log: number }>('PRAGMA wal_checkpoint(NOOP)')?.log).toBeLessThan(1_000)
-    begin.mockRestore()
-    connection.close()
-  },
-)
+test('a write never copies a long reader’s backlog, but copies the last pages so that the WAL restarts', () => {
+  const begin = vi.spyOn(Checkpointer.prototype, 'begin').mockReturnValue()
+  const connection = open()
+  using reader = closing(new Database(connection.file))
+  using thread = closing(new Database(connection.file))
+  const beginReading = () => reader.exec('BEGIN; SELECT 1 FROM pages')
+  beginReading()
+  write(connection, 170)
+  reader.exec('COMMIT')
+  begin.mockClear()
+  write(connection, 16)
+  expect(moved(connection)).toBeLessThan(1_000)
+  expect(begin).toHaveBeenCalled()
+  // The thread's checkpoint misses the transaction that commits while it runs.
+  beginReading()
+  write(connection, 1)
+  thread.pragma('wal_checkpoint(PASSIVE)')
+  reader.exec('COMMIT')
+  write(connection, 1)
+  expect(connection.one<{ log: number }>('PRAGMA wal_checkpoint(NOOP)')?.log).toBeLessThan(1_000)
+  begin.mockRestore()
+  connection.close()
+})

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /**
  * The same commands give the same rows, whether replicated by the log, a snapshot or the catalog broadcast.
  */

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** The consistency check: detecting and repairing a voter that diverges from the majority. */
 
 import { describe, expect, test } from 'vitest'
@@ -59,29 +57,25 @@ describe('consistency checks', () => {
     )
   })
 
-  test(
-    'a diverged voter halts, reports it and installs a snapshot; the others are unaffected',
-    { tags: 'scale' },
-    async () => {
-      const cluster = await startCluster({ nodes: 3 })
-      cluster.mayLog = /differs? /
-      const { primary, others } = await threeVoters(cluster)
-      const [victim, other] = others as [Host, Host]
-      damage(victim, wrongDigest)
-      const view = (): string | null => victim.api.cluster.view().halted
-      const changed = cluster.run(changeCatalog(primary))
-      await changed
-      await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null)
-      expect(view()).toContain('differs from the majority')
-      expect(victim.api.cluster.ready().ready).toBe(false)
-      expect(cluster.violations).toHaveLength(1)
-      await cluster.poll('it is repaired', () => view() === null)
-      expect(accountsDigest(victim)).toBe(emptyDigest)
-      expect([primary, other].map((host) => counter(host, 'state_divergences_total'))).toEqual([0, 0])
-      expect(cluster.primary).toBe(primary)
-      await checksPass(cluster)
-    },
-  )
+  test('a diverged voter halts, reports it and installs a snapshot; the others are unaffected', async () => {
+    const cluster = await startCluster({ nodes: 3 })
+    cluster.mayLog = /differs? /
+    const { primary, others } = await threeVoters(cluster)
+    const [victim, other] = others as [Host, Host]
+    damage(victim, wrongDigest)
+    const view = (): string | null => victim.api.cluster.view().halted
+    const changed = cluster.run(changeCatalog(primary))
+    await changed
+    await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null)
+    expect(view()).toContain('differs from the majority')
+    expect(victim.api.cluster.ready().ready).toBe(false)
+    expect(cluster.violations).toHaveLength(1)
+    await cluster.poll('it is repaired', () => view() === null)
+    expect(accountsDigest(victim)).toBe(emptyDigest)
+    expect([primary, other].map((host) => counter(host, 'state_divergences_total'))).toEqual([0, 0])
+    expect(cluster.primary).toBe(primary)
+    await checksPass(cluster)
+  })
 
   test('a halted voter still votes, but does not become primary', async () => {
     const cluster = await startCluster({ nodes: 3 })
@@ -124,27 +118,23 @@ describe('consistency checks', () => {
     await cluster.run(changeCatalog(primary))
   })
 
-  test(
-    'a voter that diverges again soon after a repair stays halted until it restarts',
-    { tags: 'scale' },
-    async () => {
-      const cluster = await startCluster({ nodes: 3 })
-      cluster.mayLog = /differs? /
-      const { primary, others } = await threeVoters(cluster)
-      const victim = others[0] as Host
-      const halted = (): boolean => victim.api.cluster.view().halted !== null
-      for (const isRepaired of [true, false]) {
-        damage(victim, wrongDigest)
-        await cluster.run(changeCatalog(primary))
-        await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null && halted())
-        await cluster.runFor(10_000)
-        expect(halted()).toBe(!isRepaired)
-      }
-      victim.kill()
-      victim.start()
-      expect(halted()).toBe(true)
-      await cluster.poll('it is repaired', () => !halted() && accountsDigest(victim) === emptyDigest)
+  test('a voter that diverges again soon after a repair stays halted until it restarts', async () => {
+    const cluster = await startCluster({ nodes: 3 })
+    cluster.mayLog = /differs? /
+    const { primary, others } = await threeVoters(cluster)
+    const victim = others[0] as Host
+    const halted = (): boolean => victim.api.cluster.view().halted !== null
+    for (const isRepaired of [true, false]) {
+      damage(victim, wrongDigest)
       await cluster.run(changeCatalog(primary))
-    },
-  )
+      await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null && halted())
+      await cluster.runFor(10_000)
+      expect(halted()).toBe(!isRepaired)
+    }
+    victim.kill()
+    victim.start()
+    expect(halted()).toBe(true)
+    await cluster.poll('it is repaired', () => !halted() && accountsDigest(victim) === emptyDigest)
+    await cluster.run(changeCatalog(primary))
+  })
 })

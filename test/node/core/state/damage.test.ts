@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Corruption in files too large to check fully at startup: how it is found, and what the next start does. */
 
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
@@ -61,7 +59,7 @@ test.for(storeNames)('a zeroed page in a large %s.db fails once, not at every st
   )
 })
 
-test('the background check finds an index that no longer matches its table', { tags: 'scale' }, async () => {
+test('the background check finds an index that no longer matches its table', async () => {
   const directory = temporaryDirectory()
   const files = storeNames.map((name) => ({ file: join(directory, `${name}.db`) }))
   const path = join(directory, 'shop.db')

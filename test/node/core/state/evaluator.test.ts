@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** A command runs once, and its rows reach every node and release. The commands here run any SQL. */
 
 import fc from 'fast-check'

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** One request that fails, or ends a process, must neither close the shop nor undo what a client was told. */
 
 import { cpSync } from 'node:fs'

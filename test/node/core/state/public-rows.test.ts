@@ -32,35 +32,31 @@ test.each(storageBackends)(
   },
 )
 
-test(
-  'a catalog snapshot reads no page of the orders and accounts, and its search index works',
-  { tags: 'scale' },
-  async () => {
-    const backend = fileBackend()
-    const from = backend.open()
-    setCluster(from)
-    const applying = new TestStateMachine(from.shop).begin()
-    applying.change(replace('lamp'), replace('chair'))
-    applying.place()
-    const { database, file } = from.shop['connection']
-    database.pragma('wal_checkpoint(TRUNCATE)')
-    const pages = database
-      .prepare<[], { pgoffset: number; pgsize: number }>(
-        `SELECT pgoffset, pgsize FROM dbstat JOIN sqlite_schema USING (name)
+test('a catalog snapshot reads no page of the orders and accounts, and its search index works', async () => {
+  const backend = fileBackend()
+  const from = backend.open()
+  setCluster(from)
+  const applying = new TestStateMachine(from.shop).begin()
+  applying.change(replace('lamp'), replace('chair'))
+  applying.place()
+  const { database, file } = from.shop['connection']
+  database.pragma('wal_checkpoint(TRUNCATE)')
+  const pages = database
+    .prepare<[], { pgoffset: number; pgsize: number }>(
+      `SELECT pgoffset, pgsize FROM dbstat JOIN sqlite_schema USING (name)
          WHERE tbl_name IN ('orders', 'accounts')`,
-      )
-      .all()
-    // Reading a zeroed page fails.
-    const descriptor = openSync(file, 'r+')
-    for (const { pgoffset, pgsize } of pages) writeSync(descriptor, Buffer.alloc(pgsize), 0, pgsize, pgoffset)
-    closeSync(descriptor)
-    await expect(from.shop.snapshot('full')).rejects.toThrow('SQLITE_CORRUPT')
+    )
+    .all()
+  // Reading a zeroed page fails.
+  const descriptor = openSync(file, 'r+')
+  for (const { pgoffset, pgsize } of pages) writeSync(descriptor, Buffer.alloc(pgsize), 0, pgsize, pgoffset)
+  closeSync(descriptor)
+  await expect(from.shop.snapshot('full')).rejects.toThrow('SQLITE_CORRUPT')
 
-    const to = fileBackend().open()
-    setCluster(to)
-    await copySnapshot(from.shop, to.shop, 'catalog')
-    new TestStateMachine(to.shop).change(replace('lampshade'))
-    expect(to.shop.lists.page({ q: 'lamp', sort: 'relevance', limit: 5 }).total).toBe(2)
-    expect(to.shop['connection'].database.pragma('integrity_check', { simple: true })).toBe('ok')
-  },
-)
+  const to = fileBackend().open()
+  setCluster(to)
+  await copySnapshot(from.shop, to.shop, 'catalog')
+  new TestStateMachine(to.shop).change(replace('lampshade'))
+  expect(to.shop.lists.page({ q: 'lamp', sort: 'relevance', limit: 5 }).total).toBe(2)
+  expect(to.shop['connection'].database.pragma('integrity_check', { simple: true })).toBe('ok')
+})

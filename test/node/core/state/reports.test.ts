@@ -85,23 +85,19 @@ test('a wipe takes one step per pause while reports run, and closing ends them',
   expect(readFileSync(connection.file).includes('a secret')).toBe(false)
 })
 
-test(
-  'a snapshot replaces the file under a report, which fails, and the next one reads the new rows',
-  { tags: 'scale' },
-  async () => {
-    const from = setUp()
-    const to = setUp()
-    from.put('new')
-    const running = to.endless()
-    await to.run()
-    await copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
-    to.stores.shop.replaced.emit('catalog')
-    expect(await running).toMatchObject({ code: 'overloaded' })
-    expect((await to.run()).rows).toEqual([{ name: 'new' }])
-  },
-)
+test('a snapshot replaces the file under a report, which fails, and the next one reads the new rows', async () => {
+  const from = setUp()
+  const to = setUp()
+  from.put('new')
+  const running = to.endless()
+  await to.run()
+  await copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
+  to.stores.shop.replaced.emit('catalog')
+  expect(await running).toMatchObject({ code: 'overloaded' })
+  expect((await to.run()).rows).toEqual([{ name: 'new' }])
+})
 
-test('reports run while a snapshot waits for a long reader', { tags: 'scale' }, async () => {
+test('reports run while a snapshot waits for a long reader', async () => {
   const from = setUp()
   const to = setUp()
   const waiting = vi.spyOn(SnapshotThreads.prototype, 'waitForReaders')

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /**
  * A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary
  * files.

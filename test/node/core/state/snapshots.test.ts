@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Snapshots: full and catalog only, all or nothing, over files and memory. */
 
 import { describe, expect, test } from 'vitest'
@@ -64,7 +62,7 @@ describe.each(pairs.slice(0, 2))('a snapshot, %s', (_name, from, to) => {
   defineTransferTests(from, to)
   defineRuleTests(from, to)
 })
-describe.each(pairs.slice(2))('a snapshot, %s', { tags: 'scale' }, (_name, from, to) => {
+describe.each(pairs.slice(2))('a snapshot, %s', (_name, from, to) => {
   defineTransferTests(from, to)
 })
 
@@ -120,7 +118,10 @@ function defineTransferTests(makeFrom: () => StorageBackend, makeTo: () => Stora
   })
 }
 
-/** Defines the tests of rules that the sender or the receiver keeps alone, whatever the other's backend. */
+/**
+ * Defines the tests that concern only the sender or only the receiver. These tests need not run for a sender
+ * and a receiver with different kinds of storage.
+ */
 function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
   test('excludes writes made while it is read', async () => {
     const from = busyShop(makeFrom())

@@ -52,7 +52,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.variants.findOwner(variantId('s2'))).toBe('a')
   })
 
-  test('retains a bounded number of versions for lagging members', { tags: 'scale' }, () => {
+  test('retains a bounded number of versions for lagging members', () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     const record = (version: number, text = '') => ({

@@ -1,8 +1,8 @@
 // @module-tag quick
 
 /**
- * A shop whose data is old or a copy goes on hold, and `souk recover` ends the hold (P29). The first test
- * runs each story of the simulator once. The other tests check what those stories don't.
+ * A shop whose data is old or a copy goes on hold, and `souk recover` ends the hold (P29). These tests
+ * check what the simulator's stories in `host-copies.test.ts` leave out.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -13,9 +13,7 @@ import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-s
 import { hourMs, minuteMs } from '../../../../node/util/durations.ts'
 import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { seed } from '../../../harness/settings.ts'
 import { isOnHold } from '../../../sim/faults/copied-shop.ts'
-import { copyFaults, runHostCopies, type CopyFault } from '../../../sim/faults/host-copies.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import {
   addPoster,
@@ -62,14 +60,6 @@ function startOnOtherMachine(host: Host): void {
   host.start()
 }
 
-test.for(Object.keys(copyFaults) as CopyFault[])(
-  'no order is lost and no number is repeated after this fault: %s',
-  { tags: 'scale' },
-  async (fault) => {
-    expect((await runHostCopies(seed, { chosen: [fault] })).violations).toEqual([])
-  },
-)
-
 describe('a host that boots from a snapshot', () => {
   test('names souk recover in its status, and stays ready for shoppers', async () => {
     const { cluster } = await startShop(1)
@@ -87,7 +77,7 @@ describe('a host that boots from a snapshot', () => {
     expect(host.api.cluster.ready().ready).toBe(true)
   })
 
-  test('sends one alert at once, and no heartbeat to the monitor', { tags: 'scale' }, async () => {
+  test('sends one alert at once, and no heartbeat to the monitor', async () => {
     const { cluster } = await startShop(1)
     const { network } = cluster
     const host = cluster.primary!

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Backups in the age format, and the recovery file. */
 
 import { execFileSync } from 'node:child_process'

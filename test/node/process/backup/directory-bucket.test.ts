@@ -91,19 +91,15 @@ test('the restore of a file finds the erasures and the clusters beside it', asyn
   expect((await readBesideFile(join(path, 'shop.backup'), null)).notes.join()).toContain('may come back')
 })
 
-test(
-  'calls that hang take no thread of this process, fail in time, and do not stop later calls',
-  { tags: 'scale' },
-  async () => {
-    const path = temporaryDirectory()
-    // Opening a named pipe that nobody writes blocks in the kernel, as a hung mount does.
-    execFileSync('mkfifo', [join(path, 'pipe')])
-    const directory = open(path, { timeoutMs: 2_000 })
-    const hung = Promise.allSettled(Array.from({ length: 8 }, () => directory.get('pipe')))
-    expect(await Promise.race([readdir(path), hung])).toEqual(['pipe'])
-    const reason = { code: 'storage-failed', message: expect.stringContaining('did not respond') }
-    for (const result of await hung) expect(result).toMatchObject({ reason })
-    rmSync(join(path, 'pipe'))
-    await expect.poll(() => directory.put('file', bytes).catch(String), { timeout: 20_000 }).toBeUndefined()
-  },
-)
+test('calls that hang take no thread of this process, fail in time, and do not stop later calls', async () => {
+  const path = temporaryDirectory()
+  // Opening a named pipe that nobody writes blocks in the kernel, as a hung mount does.
+  execFileSync('mkfifo', [join(path, 'pipe')])
+  const directory = open(path, { timeoutMs: 2_000 })
+  const hung = Promise.allSettled(Array.from({ length: 8 }, () => directory.get('pipe')))
+  expect(await Promise.race([readdir(path), hung])).toEqual(['pipe'])
+  const reason = { code: 'storage-failed', message: expect.stringContaining('did not respond') }
+  for (const result of await hung) expect(result).toMatchObject({ reason })
+  rmSync(join(path, 'pipe'))
+  await expect.poll(() => directory.put('file', bytes).catch(String), { timeout: 20_000 }).toBeUndefined()
+})

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Tests the ACME client against CAs that fail. test/processes/https/ has a real one. */
 
 import { execFileSync } from 'node:child_process'

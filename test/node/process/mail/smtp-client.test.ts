@@ -90,7 +90,7 @@ test('reuses a connection, and replaces one that the server has dropped or refus
   expect(server.mails.length).toBe(5)
 })
 
-test('closes its connections at rest', { tags: 'scale' }, async () => {
+test('closes its connections at rest', async () => {
   const server = await start()
   const timers = watchTimers()
   await createSmtpClient(parse(server.url)).send(mail)

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** `souk recover`: one survivor becomes a single-node cluster. */
 
 import { existsSync, readdirSync } from 'node:fs'

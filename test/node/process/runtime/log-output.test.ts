@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** The log of a real process whose reader stops reading. */
 
 import { spawn } from 'node:child_process'

@@ -39,7 +39,7 @@ describe('passwords', () => {
   })
 })
 
-test('a flood of registrations does not block logins', { tags: 'scale' }, async () => {
+test('a flood of registrations does not block logins', async () => {
   // A hash must take much longer than a busy machine delays a thread.
   const hasher = systemPasswordHasher({ ...lowCost, N: 2 ** 15 })
   const hash = await hasher.hash('correct horse', 'owner')

@@ -291,60 +291,52 @@ describe('logout', () => {
     await cluster.run(logout)
   })
 
-  test(
-    'spreads by gossip without a primary, and reaches the log once there is one, even after a crash',
-    { tags: 'scale' },
-    async () => {
-      const cluster = await stockedCluster(2, { hasOwnVoters: true })
-      const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
-      const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
-      for (const voter of voters) voter.kill()
-      await cluster.run(Promise.all(ids.map((id) => one.api.users.revoke(id, wallStartMs + dayMs))))
-      await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
-      for (const host of [one, two]) host.kill()
-      one.start()
-      const run = vi.spyOn(one.parts.log, 'propose')
-      for (const voter of voters) voter.start()
-      const isLogged = (): boolean => voters.every(({ api }) => ids.every((id) => isRevoked(api.users, id)))
-      expect(await cluster.until(isLogged)).toBe(true)
-      await cluster.runFor(10_000)
-      const publish = vi.spyOn(one.parts.transport, 'publish')
-      run.mockClear()
-      await cluster.runFor(10_000)
-      expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
-      expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
-    },
-  )
+  test('spreads by gossip without a primary, and reaches the log once there is one, even after a crash', async () => {
+    const cluster = await stockedCluster(2, { hasOwnVoters: true })
+    const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
+    const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
+    for (const voter of voters) voter.kill()
+    await cluster.run(Promise.all(ids.map((id) => one.api.users.revoke(id, wallStartMs + dayMs))))
+    await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
+    for (const host of [one, two]) host.kill()
+    one.start()
+    const run = vi.spyOn(one.parts.log, 'propose')
+    for (const voter of voters) voter.start()
+    const isLogged = (): boolean => voters.every(({ api }) => ids.every((id) => isRevoked(api.users, id)))
+    expect(await cluster.until(isLogged)).toBe(true)
+    await cluster.runFor(10_000)
+    const publish = vi.spyOn(one.parts.transport, 'publish')
+    run.mockClear()
+    await cluster.runFor(10_000)
+    expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
+    expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
+  })
 
-  test(
-    'invalid revocations are neither stored nor relayed; valid ones are never dropped',
-    { tags: 'scale' },
-    async () => {
-      const cluster = await startCluster({ nodes: 1 })
-      const { api, parts } = cluster.host('n1')
-      const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
-        parts.rpc.validate('revocations', { tokens }, 'other' as MemberId)
-      const laterMs = wallStartMs + dayMs
-      expect(hear()).toBe('ignore')
-      expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
-      expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
-      expect(revocationsTopic.message.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(
-        false,
+  test('invalid revocations are neither stored nor relayed; valid ones are never dropped', async () => {
+    const cluster = await startCluster({ nodes: 1 })
+    const { api, parts } = cluster.host('n1')
+    const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
+      parts.rpc.validate('revocations', { tokens }, 'other' as MemberId)
+    const laterMs = wallStartMs + dayMs
+    expect(hear()).toBe('ignore')
+    expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
+    expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
+    expect(revocationsTopic.message.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(
+      false,
+    )
+    expect(isRevoked(api.users, 'b')).toBe(false)
+    for (let batch = 0; batch < 300; batch += 1)
+      hear(
+        ...Array.from({ length: 100 }, (_, number) => ({
+          id: `t-${batch}-${number}`,
+          expiresAtMs: laterMs,
+        })),
       )
-      expect(isRevoked(api.users, 'b')).toBe(false)
-      for (let batch = 0; batch < 300; batch += 1)
-        hear(
-          ...Array.from({ length: 100 }, (_, number) => ({
-            id: `t-${batch}-${number}`,
-            expiresAtMs: laterMs,
-          })),
-        )
-      expect(isRevoked(api.users, 't-0-0')).toBe(true)
-      expect(isRevoked(api.users, 't-299-99')).toBe(true)
-    },
-  )
+    expect(isRevoked(api.users, 't-0-0')).toBe(true)
+    expect(isRevoked(api.users, 't-299-99')).toBe(true)
+  })
 
-  test('expired revocations are purged after the grace period', { tags: 'scale' }, async () => {
+  test('expired revocations are purged after the grace period', async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.revoke('token', wallStartMs + 1_000))
     cluster.setClusterTime(6 * dayMs)

@@ -90,7 +90,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - againAtMs).toBeLessThan(1_100)
   })
 
-  test('each of many concurrent changes soon has two replicas', { tags: 'scale' }, async () => {
+  test('each of many concurrent changes soon has two replicas', async () => {
     cluster = await stockedCluster(2)
     const node = cluster.host('n1')
     const users = Array.from({ length: 250 }, () => cluster.findGuestWithServerSet('n1', 'n2'))

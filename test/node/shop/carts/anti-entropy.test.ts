@@ -35,24 +35,20 @@ async function shoppers(count: number): Promise<UserId[]> {
 }
 
 describe('sync', () => {
-  test(
-    'the primary relays a change to a member that the home server can’t reach',
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(3, { hasOwnVoters: true })
-      const user = cluster.guest()
-      const { home: node } = await cluster.add(user, cluster.host('n1'))
-      await cluster.waitFor('all is delivered', settled)
-      const other = cluster.serverSet(user).find((one) => one !== node) as Host
-      cluster.cut(node, other)
-      await cluster.add(user, node)
-      expect(node.parts.carts.counts().undelivered).toBe(1)
-      expect(await cluster.until(() => other.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
-      expect(await cluster.until(settled, 10_000)).toBe(true)
-    },
-  )
+  test('the primary relays a change to a member that the home server can’t reach', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.guest()
+    const { home: node } = await cluster.add(user, cluster.host('n1'))
+    await cluster.waitFor('all is delivered', settled)
+    const other = cluster.serverSet(user).find((one) => one !== node) as Host
+    cluster.cut(node, other)
+    await cluster.add(user, node)
+    expect(node.parts.carts.counts().undelivered).toBe(1)
+    expect(await cluster.until(() => other.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
+    expect(await cluster.until(settled, 10_000)).toBe(true)
+  })
 
-  test('batches the changes of many carts into one message per destination', { tags: 'scale' }, async () => {
+  test('batches the changes of many carts into one message per destination', async () => {
     // Its capacity makes it the home server of nearly all these users.
     cluster = await stockedCluster(4, { hasOwnVoters: true, capacities: [100] })
     const cartsCount = cartsPerMessageMax
@@ -99,21 +95,17 @@ describe('sync', () => {
     expect(cluster.sent.findLast(({ request }) => request.kind === 'cart-relay')?.to).toBe(to.id)
   })
 
-  test(
-    'the primary is not asked about carts that have arrived, or about guests without carts',
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(3, { hasOwnVoters: true })
-      const node = cluster.host('n1')
-      await cluster.run(node.api.users.createGuest())
-      await shoppers(5)
-      // It has not stored its cursors yet, so it must ask.
-      node.kill()
-      node.start()
-      await cluster.runFor(15_000)
-      expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
-    },
-  )
+  test('the primary is not asked about carts that have arrived, or about guests without carts', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const node = cluster.host('n1')
+    await cluster.run(node.api.users.createGuest())
+    await shoppers(5)
+    // It has not stored its cursors yet, so it must ask.
+    node.kill()
+    node.start()
+    await cluster.runFor(15_000)
+    expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
+  })
 
   test('a primary outside the server set keeps no replica', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
@@ -141,7 +133,7 @@ describe('sync', () => {
     expect(await cluster.until(() => lagging.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
   })
 
-  test('sends nothing while nothing changes, even if a member is down', { tags: 'scale' }, async () => {
+  test('sends nothing while nothing changes, even if a member is down', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -171,50 +163,42 @@ describe('sync', () => {
 })
 
 describe('members', () => {
-  test(
-    'a new member gets the carts of a removed home server, even those of idle users',
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(3, { hasOwnVoters: true })
-      const gone = cluster.host('n2')
-      const users = await shoppers(60)
-      const served = users.filter((user) => gone.parts.homes.assignment(user)?.home === gone.id)
-      const newcomer = await cluster.replace(gone)
-      // The new member is first in these sets, so it is responsible for carts that it does not have yet.
-      const kept = served.filter((user) => newcomer.parts.homes.serverSet(user)[0] === newcomer.id)
-      expect(kept.length).toBeGreaterThan(0)
-      const isThere = (user: UserId): boolean => newcomer.stores.local.carts.head(user) !== null
-      expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
-    },
-  )
+  test('a new member gets the carts of a removed home server, even those of idle users', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const gone = cluster.host('n2')
+    const users = await shoppers(60)
+    const served = users.filter((user) => gone.parts.homes.assignment(user)?.home === gone.id)
+    const newcomer = await cluster.replace(gone)
+    // The new member is first in these sets, so it is responsible for carts that it does not have yet.
+    const kept = served.filter((user) => newcomer.parts.homes.serverSet(user)[0] === newcomer.id)
+    expect(kept.length).toBeGreaterThan(0)
+    const isThere = (user: UserId): boolean => newcomer.stores.local.carts.head(user) !== null
+    expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
+  })
 
-  test(
-    'a new member gets a cart from members that disagree about its home server',
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(3, { hasOwnVoters: true })
-      const user = cluster.findGuestWithServerSet('n1')
-      cluster.host('n1').loadPercent = 90
-      await cluster.runFor(3_000)
-      const { home } = await cluster.add(user, cluster.host('n2'))
-      const away = cluster.host('n1')
-      const other = cluster.host(home.name === 'n2' ? 'n3' : 'n2')
-      await cluster.waitFor('all is delivered', settled)
-      home.kill()
-      expect(await cluster.findHome(user, other)).toBe(other)
-      home.start()
-      expect(await cluster.until(settled)).toBe(true)
-      away.kill()
-      // It becomes the home server again; all replicas are current, so nothing is sent.
-      const assignment = { epoch: 3, home: home.id }
-      for (const { parts } of [home, other]) await cluster.run(parts.homes.adopt(user, assignment))
-      await cluster.bringBack(away)
-      // This member still believes that the other, live one is the home server.
-      expect(away.parts.homes.assignment(user)?.home).toBe(other.id)
-      const newcomer = await cluster.replace(home)
-      expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
-    },
-  )
+  test('a new member gets a cart from members that disagree about its home server', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const user = cluster.findGuestWithServerSet('n1')
+    cluster.host('n1').loadPercent = 90
+    await cluster.runFor(3_000)
+    const { home } = await cluster.add(user, cluster.host('n2'))
+    const away = cluster.host('n1')
+    const other = cluster.host(home.name === 'n2' ? 'n3' : 'n2')
+    await cluster.waitFor('all is delivered', settled)
+    home.kill()
+    expect(await cluster.findHome(user, other)).toBe(other)
+    home.start()
+    expect(await cluster.until(settled)).toBe(true)
+    away.kill()
+    // It becomes the home server again; all replicas are current, so nothing is sent.
+    const assignment = { epoch: 3, home: home.id }
+    for (const { parts } of [home, other]) await cluster.run(parts.homes.adopt(user, assignment))
+    await cluster.bringBack(away)
+    // This member still believes that the other, live one is the home server.
+    expect(away.parts.homes.assignment(user)?.home).toBe(other.id)
+    const newcomer = await cluster.replace(home)
+    expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
+  })
 
   test('former members drop their replicas only after the new members have them', async () => {
     cluster = await stockedCluster(3)
@@ -234,7 +218,7 @@ describe('members', () => {
     }
   })
 
-  test('a slow disk does not stall a node that drops many replicas', { tags: 'scale' }, async () => {
+  test('a slow disk does not stall a node that drops many replicas', async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(40)
     for (const host of cluster.hosts) slowDown(cluster, host, 500)
@@ -246,7 +230,7 @@ describe('members', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(10_000)
   })
 
-  test('hands off the carts of shoppers who order continuously', { tags: 'scale' }, async () => {
+  test('hands off the carts of shoppers who order continuously', async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(6)
     const at = cluster.host('n1')
@@ -322,29 +306,25 @@ describe('members', () => {
     }
   })
 
-  test(
-    'active users are rebalanced away from an overloaded node, and don’t move back',
-    { tags: 'scale' },
-    async () => {
-      cluster = await stockedCluster(2)
-      const [busy, idle] = cluster.hosts as [Host, Host]
-      idle.kill()
-      const users = Array.from({ length: 60 }, () => cluster.guest())
-      for (const user of users) await cluster.add(user, busy)
-      const shopForAMinute = async (): Promise<void> => {
-        for (let round = 0; round < 12; round += 1) {
-          await cluster.run(Promise.all(users.map((user) => busy.api.carts.view(user))))
-          await cluster.runFor(5_000)
-        }
+  test('active users are rebalanced away from an overloaded node, and don’t move back', async () => {
+    cluster = await stockedCluster(2)
+    const [busy, idle] = cluster.hosts as [Host, Host]
+    idle.kill()
+    const users = Array.from({ length: 60 }, () => cluster.guest())
+    for (const user of users) await cluster.add(user, busy)
+    const shopForAMinute = async (): Promise<void> => {
+      for (let round = 0; round < 12; round += 1) {
+        await cluster.run(Promise.all(users.map((user) => busy.api.carts.view(user))))
+        await cluster.runFor(5_000)
       }
-      idle.start()
-      await shopForAMinute()
-      const moved = idle.stores.local.assignments.count(idle.id)
-      expect(moved).toBeGreaterThan(10)
-      expect(moved).toBeLessThan(31)
-      expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
-      await shopForAMinute()
-      expect(idle.stores.local.assignments.count(idle.id)).toBe(moved)
-    },
-  )
+    }
+    idle.start()
+    await shopForAMinute()
+    const moved = idle.stores.local.assignments.count(idle.id)
+    expect(moved).toBeGreaterThan(10)
+    expect(moved).toBeLessThan(31)
+    expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
+    await shopForAMinute()
+    expect(idle.stores.local.assignments.count(idle.id)).toBe(moved)
+  })
 })

@@ -9,57 +9,52 @@ import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 
-test(
-  'no event checks the whole backlog in one tick, and all carts are eventually replicated',
-  { tags: 'scale' },
-  async () => {
-    const count = 1_200
-    const cluster = await stockedCluster(3)
-    const n1 = cluster.host('n1')
-    const n2 = cluster.host('n2')
-    const n3 = cluster.host('n3')
-    const first = cluster.guest()
-    await cluster.add(first, n1)
-    await cluster.waitFor('it is delivered', () => cluster.areCartsSettled())
-    // Let the nodes store cursors that are past the first cart.
-    await cluster.runFor(6_000)
-    n3.kill()
-    const users = Array.from({ length: count }, () => cluster.guest())
-    for (const host of [n1, n2]) {
-      const { local } = host.stores
-      const row = { ...local.carts.head(first), ...local.carts.content(first) } as CartRow
-      local.transaction(() =>
-        users.forEach((user, index) => local.carts.put({ ...row, user, sequence: 10 + index })),
-      )
-      host.kill()
-      host.start()
-    }
-    const undelivered = (): number =>
-      n1.parts.carts.counts().undelivered + n2.parts.carts.counts().undelivered
-    await cluster.waitFor(
-      'all carts wait',
-      () =>
-        undelivered() === count &&
-        n1.parts.carts.counts().underReplicated + n2.parts.carts.counts().underReplicated === 0,
+test('no event checks the whole backlog in one tick, and all carts are eventually replicated', async () => {
+  const count = 1_200
+  const cluster = await stockedCluster(3)
+  const n1 = cluster.host('n1')
+  const n2 = cluster.host('n2')
+  const n3 = cluster.host('n3')
+  const first = cluster.guest()
+  await cluster.add(first, n1)
+  await cluster.waitFor('it is delivered', () => cluster.areCartsSettled())
+  // Let the nodes store cursors that are past the first cart.
+  await cluster.runFor(6_000)
+  n3.kill()
+  const users = Array.from({ length: count }, () => cluster.guest())
+  for (const host of [n1, n2]) {
+    const { local } = host.stores
+    const row = { ...local.carts.head(first), ...local.carts.content(first) } as CartRow
+    local.transaction(() =>
+      users.forEach((user, index) => local.carts.put({ ...row, user, sequence: 10 + index })),
     )
+    host.kill()
+    host.start()
+  }
+  const undelivered = (): number => n1.parts.carts.counts().undelivered + n2.parts.carts.counts().undelivered
+  await cluster.waitFor(
+    'all carts wait',
+    () =>
+      undelivered() === count &&
+      n1.parts.carts.counts().underReplicated + n2.parts.carts.counts().underReplicated === 0,
+  )
 
-    // Each check of a cart calls this once.
-    const { homes } = n1.parts
-    const looksAfter = homes.isResponsibleFor.bind(homes)
-    const looksByInstant = new Map<number, number>()
-    homes.isResponsibleFor = (user) => {
-      looksByInstant.set(cluster.nowMs, (looksByInstant.get(cluster.nowMs) ?? 0) + 1)
-      return looksAfter(user)
-    }
-    await cluster.waitFor('there is a primary', () => cluster.primary !== null)
-    await cluster.makePrimary(cluster.primary === n1 ? n2 : n1)
-    await cluster.bringBack(n3)
-    await cluster.waitFor('n3 has all carts', () => n3.stores.local.carts.count() === count + 1)
-    await cluster.waitFor('nothing waits', () => cluster.areCartsSettled())
-    expect(looksByInstant.size).toBeGreaterThan(10)
-    expect(Math.max(...looksByInstant.values())).toBeLessThanOrEqual(400)
-  },
-)
+  // Each check of a cart calls this once.
+  const { homes } = n1.parts
+  const looksAfter = homes.isResponsibleFor.bind(homes)
+  const looksByInstant = new Map<number, number>()
+  homes.isResponsibleFor = (user) => {
+    looksByInstant.set(cluster.nowMs, (looksByInstant.get(cluster.nowMs) ?? 0) + 1)
+    return looksAfter(user)
+  }
+  await cluster.waitFor('there is a primary', () => cluster.primary !== null)
+  await cluster.makePrimary(cluster.primary === n1 ? n2 : n1)
+  await cluster.bringBack(n3)
+  await cluster.waitFor('n3 has all carts', () => n3.stores.local.carts.count() === count + 1)
+  await cluster.waitFor('nothing waits', () => cluster.areCartsSettled())
+  expect(looksByInstant.size).toBeGreaterThan(10)
+  expect(Math.max(...looksByInstant.values())).toBeLessThanOrEqual(400)
+})
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
 const intervalMs = 2_000

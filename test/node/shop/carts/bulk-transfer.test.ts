@@ -68,37 +68,31 @@ function watchBacklogs(users: readonly UserId[]): () => number {
   return () => Math.max(...backlogs().map((backlog) => users.filter((user) => backlog.get(user)).length))
 }
 
-test(
-  'a new member gets each cart once, and no node loads, caches or relays it',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3)
-    const users = await fill(cluster, 2_000)
-    const assignment = { epoch: 4, home: cluster.host('n1').id }
-    for (const { stores } of cluster.hosts)
-      for (const user of users)
-        stores.local.assignments.put({ user, assignment, lastActiveAtMs: cluster.nowMs + 1e13 })
-    for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
-    const load = vi.spyOn(CartDocument, 'load')
-    const get = vi.spyOn(CartStore.prototype, 'get')
-    onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
-    const joined = await cluster.join()
-    await cluster.waitFor('the status shows the progress', () =>
-      /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
-    )
-    await expectPlaced(cluster, users)
-    expect(load.mock.calls.length).toBe(0)
-    expect(get.mock.calls.length).toBe(0)
-    const moved = users.filter((user) => has(joined, user))
-    const rows = getCopies(cluster).filter(({ row }) => row !== undefined)
-    expect(rows.length).toBe(joined.stores.local.carts.count())
-    expect(cluster.sent.filter(({ request }) => ['cart-relay', 'cart-push'].includes(request.kind))).toEqual(
-      [],
-    )
-    expect(joined.parts.homes.assignment(moved[0] as UserId)).toEqual(assignment)
-    expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
-  },
-)
+test('a new member gets each cart once, and no node loads, caches or relays it', async () => {
+  const cluster = await stockedCluster(3)
+  const users = await fill(cluster, 2_000)
+  const assignment = { epoch: 4, home: cluster.host('n1').id }
+  for (const { stores } of cluster.hosts)
+    for (const user of users)
+      stores.local.assignments.put({ user, assignment, lastActiveAtMs: cluster.nowMs + 1e13 })
+  for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
+  const load = vi.spyOn(CartDocument, 'load')
+  const get = vi.spyOn(CartStore.prototype, 'get')
+  onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
+  const joined = await cluster.join()
+  await cluster.waitFor('the status shows the progress', () =>
+    /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
+  )
+  await expectPlaced(cluster, users)
+  expect(load.mock.calls.length).toBe(0)
+  expect(get.mock.calls.length).toBe(0)
+  const moved = users.filter((user) => has(joined, user))
+  const rows = getCopies(cluster).filter(({ row }) => row !== undefined)
+  expect(rows.length).toBe(joined.stores.local.carts.count())
+  expect(cluster.sent.filter(({ request }) => ['cart-relay', 'cart-push'].includes(request.kind))).toEqual([])
+  expect(joined.parts.homes.assignment(moved[0] as UserId)).toEqual(assignment)
+  expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
+})
 
 /** Starts two nodes that join one with carts. */
 async function joinTwo(count: number) {
@@ -121,7 +115,6 @@ test('two new members send each other no cart that their sender has confirmed', 
 
 test.each(['runs on', 'restarts'])(
   'a hand-off survives the death of its sender, if the member that has the carts %s',
-  { tags: 'scale' },
   async (fate) => {
     const { cluster, users, sender, second, third } = await joinTwo(1_300)
     const { rpc } = third.parts
@@ -179,7 +172,7 @@ test('a second voter that restarts does not make idle carts wait longer', async 
   expect(cluster.host('n1').parts.raftDriver.config.voters).toHaveLength(1)
 })
 
-test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {
+test('a hand-off reads only the carts that move, each once', async () => {
   const records = vi.spyOn(CartTable.prototype, 'records')
   onTestFinished(() => records.mockRestore())
   const cluster = await stockedCluster(3)
@@ -194,148 +187,128 @@ test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, 
   await expectPlaced(cluster, users)
 })
 
-test(
-  'a cart that moves costs few statements and messages, even if it returns to its home server',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4, { hasOwnVoters: true })
-    const returning = cluster.host('n4')
-    const setCapacity = (capacity: number) =>
-      cluster.run(cluster.host('n1').api.cluster.patchMember(returning.name, { capacity }, true))
-    await setCapacity(0)
-    const content = await createContent(cluster)
-    const users = Array.from({ length: 3_000 }, () => cluster.guest())
-    const assignment = { epoch: 1, home: returning.id }
-    for (const { local } of cluster.hosts.slice(0, 3).map(({ stores }) => stores))
-      for (const user of users) {
-        local.carts.put({ ...content, user, sequence: 0 })
-        local.assignments.put({ user, assignment, lastActiveAtMs: 0 })
-      }
-    cluster.sent.length = 0
-    const spies = cluster.hosts.flatMap(({ stores }) =>
-      (['one', 'all', 'numbers', 'run'] as const).map((name) => vi.spyOn(stores.connections.local, name)),
-    )
-    await setCapacity(1)
-    await cluster.poll('it has begun', () => returning.stores.local.carts.count() > 0)
-    await cluster.poll('it is through', () => returning.parts.members.placements().length === 1)
-    const texts = spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
-    const statements = texts.filter((sql) =>
-      /(FROM|INTO|JOIN) (carts|cart_sales|home_assignments|erased_users)/.test(sql),
-    )
-    const messages = cluster.sent.filter(({ request }) => request.kind.startsWith('cart-'))
-    const moved = returning.stores.local.carts.count()
-    // Two insertions, a check and three deletions, and a fifth of each of nine queries.
-    expect(statements.length / moved).toBeGreaterThan(6)
-    expect(statements.length / moved).toBeLessThan(8.5)
-    expect(messages.length / moved).toBeLessThan(0.01)
-    await expectPlaced(cluster, users)
-  },
-)
-
-test(
-  'a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4, { hasOwnVoters: true })
-    const leaving = cluster.host('n4')
-    await fill(cluster, 900)
-    const { carts } = leaving.stores.local
-    delayCommits(leaving, 100)
-    await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
-    const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
-    await cluster.waitFor('it has deleted its carts', () => {
-      if (carts.count() !== steps.at(-1)?.count) steps.push({ count: carts.count(), atMs: cluster.nowMs })
-      return carts.count() === 0
-    })
-    const gaps = steps.slice(1).map(({ count, atMs }, at) => ({
-      deleted: (steps[at]?.count ?? 0) - count,
-      waitedMs: atMs - (steps[at]?.atMs ?? 0),
-    }))
-    expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
-    // The last full page has eight slow commits, so the next deletion follows after 200 ms and a commit of
-    // its own.
-    expect(Math.max(...gaps.slice(-8).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
-  },
-)
-
-test(
-  'a hand-off survives a full receiver, a restart and more changes of the members',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(1)
-    const users = await fill(cluster, 1_000)
-    const first = cluster.host('n1')
-    const second = await cluster.join()
-    await cluster.waitFor('it has begun', () => second.stores.local.carts.count() > 100)
-    // The restored carts are only on the first node, so its server sets must not be forgotten.
-    expect(first.parts.members.placements().length).toBeGreaterThan(1)
-    second.running.disk.fill(['local'])
-    await cluster.runFor(quietMs)
-    const arrived = new Set(users.filter((user) => has(second, user)))
-    second.running.disk.fill([])
-    first.kill()
-    first.start()
-    await cluster.waitFor('it has more', () => second.stores.local.carts.count() > arrived.size)
-    await cluster.join()
-    await cluster.join()
-    await expectPlaced(cluster, users)
-  },
-)
-
-test(
-  'a cart that changes or is erased during its copy ends up as on the other members',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(1)
-    const first = cluster.host('n1')
-    const changed = cluster.guest()
-    const erased = cluster.account()
-    for (const user of [changed, erased]) await cluster.add(user, first)
-    await cluster.runFor(quietMs)
-    const second = cluster.addHost()
-    const { rpc } = second.start().replica.parts
-    const dispatch = rpc.dispatch.bind(rpc)
-    const arrival = Promise.withResolvers<void>()
-    // Only the copy arrives, and late.
-    rpc.dispatch = async (from, kind, request) => {
-      if (kind === 'cart-push') throw new SoukError('overloaded', 'rejected')
-      if (kind === 'cart-copy') await arrival.promise
-      return await dispatch(from, kind, request)
+test('a cart that moves costs few statements and messages, even if it returns to its home server', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const returning = cluster.host('n4')
+  const setCapacity = (capacity: number) =>
+    cluster.run(cluster.host('n1').api.cluster.patchMember(returning.name, { capacity }, true))
+  await setCapacity(0)
+  const content = await createContent(cluster)
+  const users = Array.from({ length: 3_000 }, () => cluster.guest())
+  const assignment = { epoch: 1, home: returning.id }
+  for (const { local } of cluster.hosts.slice(0, 3).map(({ stores }) => stores))
+    for (const user of users) {
+      local.carts.put({ ...content, user, sequence: 0 })
+      local.assignments.put({ user, assignment, lastActiveAtMs: 0 })
     }
-    await cluster.waitFor('the rows are sent', () => getCopies(cluster).some(({ row }) => row !== undefined))
-    await cluster.add(changed, first)
-    for (const { parts } of [first, second]) await cluster.run(parts.carts.erase(erased))
-    arrival.resolve()
-    await cluster.waitFor('the old row is stored', () => has(second, changed))
-    expect(new Set(cluster.quantities(changed))).toEqual(new Set([1, 2]))
-    expect(has(second, erased)).toBe(false)
-    rpc.dispatch = dispatch
-    await expectPlaced(cluster, [changed])
-    expect(cluster.quantities(changed)).toEqual([2, 2])
-    expect(has(second, erased)).toBe(false)
-  },
-)
+  cluster.sent.length = 0
+  const spies = cluster.hosts.flatMap(({ stores }) =>
+    (['one', 'all', 'numbers', 'run'] as const).map((name) => vi.spyOn(stores.connections.local, name)),
+  )
+  await setCapacity(1)
+  await cluster.poll('it has begun', () => returning.stores.local.carts.count() > 0)
+  await cluster.poll('it is through', () => returning.parts.members.placements().length === 1)
+  const texts = spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
+  const statements = texts.filter((sql) =>
+    /(FROM|INTO|JOIN) (carts|cart_sales|home_assignments|erased_users)/.test(sql),
+  )
+  const messages = cluster.sent.filter(({ request }) => request.kind.startsWith('cart-'))
+  const moved = returning.stores.local.carts.count()
+  // Two insertions, a check and three deletions, and a fifth of each of nine queries.
+  expect(statements.length / moved).toBeGreaterThan(6)
+  expect(statements.length / moved).toBeLessThan(8.5)
+  expect(messages.length / moved).toBeLessThan(0.01)
+  await expectPlaced(cluster, users)
+})
 
-test(
-  'a removed member hands off the only replicas, and spends no work on deleting them',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(2, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
-    const [staying, leaving] = cluster.hosts as [Host, Host]
-    const content = await createContent(cluster)
-    const all = Array.from({ length: 1_000 }, () => cluster.guest())
-    const users = all.filter((user) => cluster.serverSet(user).includes(leaving))
-    for (const user of users) leaving.stores.local.carts.put({ ...content, user, sequence: 0 })
-    leaving.isRemoved = true
-    await cluster.run(staying.api.cluster.removeMember(leaving.name, true))
-    const { members, replication } = leaving.parts
-    await cluster.poll('it is through', () => members.isRemoved(leaving.id) && replication.isSettled())
-    expect(users.length).toBeGreaterThan(400)
-    expect(users.filter((user) => !has(staying, user) || !has(leaving, user))).toEqual([])
-  },
-)
+test('a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const leaving = cluster.host('n4')
+  await fill(cluster, 900)
+  const { carts } = leaving.stores.local
+  delayCommits(leaving, 100)
+  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+  const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
+  await cluster.waitFor('it has deleted its carts', () => {
+    if (carts.count() !== steps.at(-1)?.count) steps.push({ count: carts.count(), atMs: cluster.nowMs })
+    return carts.count() === 0
+  })
+  const gaps = steps.slice(1).map(({ count, atMs }, at) => ({
+    deleted: (steps[at]?.count ?? 0) - count,
+    waitedMs: atMs - (steps[at]?.atMs ?? 0),
+  }))
+  expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
+  // The last full page has eight slow commits, so the next deletion follows after 200 ms and a commit of
+  // its own.
+  expect(Math.max(...gaps.slice(-8).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
+})
 
-test('a restart does not repeat the finished part of a hand-off', { tags: 'scale' }, async () => {
+test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, 1_000)
+  const first = cluster.host('n1')
+  const second = await cluster.join()
+  await cluster.waitFor('it has begun', () => second.stores.local.carts.count() > 100)
+  // The restored carts are only on the first node, so its server sets must not be forgotten.
+  expect(first.parts.members.placements().length).toBeGreaterThan(1)
+  second.running.disk.fill(['local'])
+  await cluster.runFor(quietMs)
+  const arrived = new Set(users.filter((user) => has(second, user)))
+  second.running.disk.fill([])
+  first.kill()
+  first.start()
+  await cluster.waitFor('it has more', () => second.stores.local.carts.count() > arrived.size)
+  await cluster.join()
+  await cluster.join()
+  await expectPlaced(cluster, users)
+})
+
+test('a cart that changes or is erased during its copy ends up as on the other members', async () => {
+  const cluster = await stockedCluster(1)
+  const first = cluster.host('n1')
+  const changed = cluster.guest()
+  const erased = cluster.account()
+  for (const user of [changed, erased]) await cluster.add(user, first)
+  await cluster.runFor(quietMs)
+  const second = cluster.addHost()
+  const { rpc } = second.start().replica.parts
+  const dispatch = rpc.dispatch.bind(rpc)
+  const arrival = Promise.withResolvers<void>()
+  // Only the copy arrives, and late.
+  rpc.dispatch = async (from, kind, request) => {
+    if (kind === 'cart-push') throw new SoukError('overloaded', 'rejected')
+    if (kind === 'cart-copy') await arrival.promise
+    return await dispatch(from, kind, request)
+  }
+  await cluster.waitFor('the rows are sent', () => getCopies(cluster).some(({ row }) => row !== undefined))
+  await cluster.add(changed, first)
+  for (const { parts } of [first, second]) await cluster.run(parts.carts.erase(erased))
+  arrival.resolve()
+  await cluster.waitFor('the old row is stored', () => has(second, changed))
+  expect(new Set(cluster.quantities(changed))).toEqual(new Set([1, 2]))
+  expect(has(second, erased)).toBe(false)
+  rpc.dispatch = dispatch
+  await expectPlaced(cluster, [changed])
+  expect(cluster.quantities(changed)).toEqual([2, 2])
+  expect(has(second, erased)).toBe(false)
+})
+
+test('a removed member hands off the only replicas, and spends no work on deleting them', async () => {
+  const cluster = await stockedCluster(2, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
+  const [staying, leaving] = cluster.hosts as [Host, Host]
+  const content = await createContent(cluster)
+  const all = Array.from({ length: 1_000 }, () => cluster.guest())
+  const users = all.filter((user) => cluster.serverSet(user).includes(leaving))
+  for (const user of users) leaving.stores.local.carts.put({ ...content, user, sequence: 0 })
+  leaving.isRemoved = true
+  await cluster.run(staying.api.cluster.removeMember(leaving.name, true))
+  const { members, replication } = leaving.parts
+  await cluster.poll('it is through', () => members.isRemoved(leaving.id) && replication.isSettled())
+  expect(users.length).toBeGreaterThan(400)
+  expect(users.filter((user) => !has(staying, user) || !has(leaving, user))).toEqual([])
+})
+
+test('a restart does not repeat the finished part of a hand-off', async () => {
   const cluster = await stockedCluster(1, { nodeConfig: { cartSyncIntervalMs: 10 } })
   const users = await fill(cluster, 4_000)
   const first = cluster.host('n1')
@@ -350,75 +323,61 @@ test('a restart does not repeat the finished part of a hand-off', { tags: 'scale
   expect(getCopies(cluster).length).toBeLessThan(4_000)
 })
 
-test(
-  'a dead receiver fills only its share of the backlog, and gets the rest when it returns',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(1)
-    const users = await fill(cluster, 1.6 * entriesPerMemberMax)
-    const countEntries = watchBacklogs(users)
-    const second = await cluster.join()
-    second.kill()
-    await cluster.runFor(quietMs)
-    expect(countEntries()).toBeLessThan(1.5 * entriesPerMemberMax)
-    expect(cluster.host('n1').parts.carts.counts().undelivered).toBeGreaterThanOrEqual(users.length)
-    second.start()
-    await expectPlaced(cluster, users)
-  },
-)
+test('a dead receiver fills only its share of the backlog, and gets the rest when it returns', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, 1.6 * entriesPerMemberMax)
+  const countEntries = watchBacklogs(users)
+  const second = await cluster.join()
+  second.kill()
+  await cluster.runFor(quietMs)
+  expect(countEntries()).toBeLessThan(1.5 * entriesPerMemberMax)
+  expect(cluster.host('n1').parts.carts.counts().undelivered).toBeGreaterThanOrEqual(users.length)
+  second.start()
+  await expectPlaced(cluster, users)
+})
 
-test(
-  'changes for a member that is down leave the backlog, and survive a restart',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3)
-    const { state, edits, hash } = await createContent(cluster)
-    const [node, peer, away] = cluster.hosts as [Host, Host, Host]
-    away.kill()
-    const users = Array.from({ length: entriesPerMemberMax + 1_000 }, () => cluster.guest())
-    const countEntries = watchBacklogs(users)
-    const bytes = CartDocument.load(state, { clientId: 1, edits }).encode().toBase64()
-    for (let at = 0; at < users.length; at += 100) {
-      const item = { assignment: null, hash, bytes, before: null, holders: [peer.id] }
-      const items = users.slice(at, at + 100).map((user) => ({ ...item, user }))
-      await cluster.run(
-        cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
-      )
-    }
-    expect(countEntries()).toBeLessThan(entriesPerMemberMax + 200)
-    await cluster.runFor(3_000)
-    node.kill()
-    node.start()
-    away.start()
-    await cluster.poll('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
-  },
-)
+test('changes for a member that is down leave the backlog, and survive a restart', async () => {
+  const cluster = await stockedCluster(3)
+  const { state, edits, hash } = await createContent(cluster)
+  const [node, peer, away] = cluster.hosts as [Host, Host, Host]
+  away.kill()
+  const users = Array.from({ length: entriesPerMemberMax + 1_000 }, () => cluster.guest())
+  const countEntries = watchBacklogs(users)
+  const bytes = CartDocument.load(state, { clientId: 1, edits }).encode().toBase64()
+  for (let at = 0; at < users.length; at += 100) {
+    const item = { assignment: null, hash, bytes, before: null, holders: [peer.id] }
+    const items = users.slice(at, at + 100).map((user) => ({ ...item, user }))
+    await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }))
+  }
+  expect(countEntries()).toBeLessThan(entriesPerMemberMax + 200)
+  await cluster.runFor(3_000)
+  node.kill()
+  node.start()
+  away.start()
+  await cluster.poll('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
+})
 
-test(
-  'a former member keeps its replica until all live members, and enough of them, have the cart',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4, { hasOwnVoters: true })
-    const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
-    const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
-    await cluster.add(user, leaving)
-    await cluster.runFor(quietMs)
-    for (const host of [second, third, next]) host.kill()
-    await cluster.add(user, leaving)
-    await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
-    const isKeptAfter = async (change: () => unknown): Promise<boolean> => {
-      change()
-      return !(await cluster.until(() => !has(leaving, user), 2 * quietMs))
-    }
-    // One replica is too few, although no other member is alive.
-    expect(await isKeptAfter(() => second.start())).toBe(true)
-    // Two are enough, but a live member rejects the cart.
-    startRejectingCarts(next)
-    await cluster.waitFor('it is alive', () => leaving.parts.failureDetector.alive(next.id))
-    expect(await isKeptAfter(() => third.start())).toBe(true)
-    expect(await isKeptAfter(() => next.kill())).toBe(false)
-  },
-)
+test('a former member keeps its replica until all live members, and enough of them, have the cart', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
+  const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
+  await cluster.add(user, leaving)
+  await cluster.runFor(quietMs)
+  for (const host of [second, third, next]) host.kill()
+  await cluster.add(user, leaving)
+  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+  const isKeptAfter = async (change: () => unknown): Promise<boolean> => {
+    change()
+    return !(await cluster.until(() => !has(leaving, user), 2 * quietMs))
+  }
+  // One replica is too few, although no other member is alive.
+  expect(await isKeptAfter(() => second.start())).toBe(true)
+  // Two are enough, but a live member rejects the cart.
+  startRejectingCarts(next)
+  await cluster.waitFor('it is alive', () => leaving.parts.failureDetector.alive(next.id))
+  expect(await isKeptAfter(() => third.start())).toBe(true)
+  expect(await isKeptAfter(() => next.kill())).toBe(false)
+})
 
 test('a home server that gets a handed-off cart back at the same epoch reads it from a quorum', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })

@@ -85,7 +85,7 @@ describe('changes', () => {
     ).toBe(2)
   })
 
-  test('the home server compacts a grown cart, and the replicas adopt it', { tags: 'scale' }, async () => {
+  test('the home server compacts a grown cart, and the replicas adopt it', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     let home = cluster.host('n1')

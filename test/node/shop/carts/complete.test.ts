@@ -129,62 +129,50 @@ describe('earlier server sets', () => {
   const areForgotten = (user: UserId): boolean =>
     cluster.up.every(({ parts }) => parts.homes.earlierSets(user).length === 0)
 
-  test(
-    'leave the read quorum once all members have completed their hand-off',
-    { tags: 'scale' },
-    async () => {
-      const user = await replaced([])
-      expect(areForgotten(user)).toBe(false)
-      expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
-      const home = await cluster.findHome(user, cluster.host('n1'))
-      home.kill()
-      const next = await cluster.findHome(user, cluster.host('n1'))
-      const beganAtMs = cluster.nowMs
-      expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({
-        complete: true,
-        total: 1_000,
-      })
-      expect(cluster.nowMs - beganAtMs).toBeLessThan(1_000)
-    },
-  )
+  test('leave the read quorum once all members have completed their hand-off', async () => {
+    const user = await replaced([])
+    expect(areForgotten(user)).toBe(false)
+    expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
+    const home = await cluster.findHome(user, cluster.host('n1'))
+    home.kill()
+    const next = await cluster.findHome(user, cluster.host('n1'))
+    const beganAtMs = cluster.nowMs
+    expect(await cluster.run(next.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: true,
+      total: 1_000,
+    })
+    expect(cluster.nowMs - beganAtMs).toBeLessThan(1_000)
+  })
 
-  test(
-    'stay in the read quorum until a member that was down has handed off, so its cart is not lost',
-    { tags: 'scale' },
-    async () => {
-      const user = await replaced(['n4'])
-      await cluster.runFor(60_000)
-      expect(areForgotten(user)).toBe(false)
-      const home = await cluster.findHome(user, cluster.host('n1'))
-      expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({
-        complete: false,
-        total: 0,
-      })
-      cluster.host('n4').start()
-      expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
-      // The home server retries incomplete carts once a second.
-      await cluster.runFor(1_500)
-      const now = await cluster.findHome(user, cluster.host('n1'))
-      expect(await cluster.run(now.parts.carts.viewAtHome(user))).toMatchObject({
-        complete: true,
-        total: 1_000,
-      })
-    },
-  )
+  test('stay in the read quorum until a member that was down has handed off, so its cart is not lost', async () => {
+    const user = await replaced(['n4'])
+    await cluster.runFor(60_000)
+    expect(areForgotten(user)).toBe(false)
+    const home = await cluster.findHome(user, cluster.host('n1'))
+    expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: false,
+      total: 0,
+    })
+    cluster.host('n4').start()
+    expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
+    // The home server retries incomplete carts once a second.
+    await cluster.runFor(1_500)
+    const now = await cluster.findHome(user, cluster.host('n1'))
+    expect(await cluster.run(now.parts.carts.viewAtHome(user))).toMatchObject({
+      complete: true,
+      total: 1_000,
+    })
+  })
 
-  test(
-    'stay in the read quorum while a former member of the set still has an unreplicated cart',
-    { tags: 'scale' },
-    async () => {
-      const user = await replaced([])
-      const [left, ...others] = members().filter(({ stores }) => stores.local.carts.head(user) !== null)
-      for (const other of cluster.hosts) if (left !== undefined && other !== left) cluster.cut(left, other)
-      expect(others).toEqual([])
-      await cluster.runFor(60_000)
-      expect(areForgotten(user)).toBe(false)
-      cluster.heal()
-      expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
-      expect(cluster.quantities(user).filter((quantity) => quantity === 1).length).toBeGreaterThan(1)
-    },
-  )
+  test('stay in the read quorum while a former member of the set still has an unreplicated cart', async () => {
+    const user = await replaced([])
+    const [left, ...others] = members().filter(({ stores }) => stores.local.carts.head(user) !== null)
+    for (const other of cluster.hosts) if (left !== undefined && other !== left) cluster.cut(left, other)
+    expect(others).toEqual([])
+    await cluster.runFor(60_000)
+    expect(areForgotten(user)).toBe(false)
+    cluster.heal()
+    expect(await cluster.until(() => areForgotten(user), 30_000)).toBe(true)
+    expect(cluster.quantities(user).filter((quantity) => quantity === 1).length).toBeGreaterThan(1)
+  })
 })

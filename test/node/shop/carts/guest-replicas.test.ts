@@ -32,40 +32,36 @@ test('merging into the account’s cart is idempotent, and includes late additio
   expect(await cluster.until(() => home.parts.carts.localView(account)?.total === 3_250, 20_000)).toBe(true)
 })
 
-test(
-  'a merge completes later if the guest’s server set was unreachable at login, even if that node crashes',
-  { tags: 'scale' },
-  async () => {
-    cluster = await stockedCluster(6, { nodeConfig: { serverSetSize: 2 } })
-    const guest = cluster.findGuestWithServerSet('n1', 'n2')
-    await cluster.add(guest, cluster.host('n1'), 2)
-    await cluster.waitFor('all is delivered', settled)
-    let account = cluster.account()
-    while (cluster.serverSet(account).some(({ name }) => ['n1', 'n2', 'n5'].includes(name)))
-      account = cluster.account()
-    await cluster.add(account, cluster.host('n3'), 1)
-    for (const name of ['n1', 'n2']) cluster.host(name).kill()
-    const merging = cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
-    await expect(merging).rejects.toMatchObject({ code: 'no-home' })
-    const home = await cluster.findHome(account, cluster.host('n6'))
-    // The account's home server knows that a merge is pending.
-    expect((await cluster.run(home.parts.carts.viewAtHome(account))).complete).toBe(false)
-    for (const node of [cluster.host('n5'), home]) node.kill()
-    for (const node of cluster.hosts) if (!node.isUp) node.start()
-    const hasArrived = (): boolean =>
-      cluster.hosts.some((node) => {
-        const view = node.parts.homes.isHome(account) ? node.parts.carts.localView(account) : null
-        return view?.total === 3_000 && view.complete
-      })
-    expect(await cluster.until(hasArrived, 60_000)).toBe(true)
-    const next = await cluster.findHome(account, cluster.host('n6'))
-    expect(await cluster.run(next.parts.carts.viewAtHome(account))).toMatchObject({
-      total: 3_000,
-      complete: true,
+test('a merge completes later if the guest’s server set was unreachable at login, even if that node crashes', async () => {
+  cluster = await stockedCluster(6, { nodeConfig: { serverSetSize: 2 } })
+  const guest = cluster.findGuestWithServerSet('n1', 'n2')
+  await cluster.add(guest, cluster.host('n1'), 2)
+  await cluster.waitFor('all is delivered', settled)
+  let account = cluster.account()
+  while (cluster.serverSet(account).some(({ name }) => ['n1', 'n2', 'n5'].includes(name)))
+    account = cluster.account()
+  await cluster.add(account, cluster.host('n3'), 1)
+  for (const name of ['n1', 'n2']) cluster.host(name).kill()
+  const merging = cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
+  await expect(merging).rejects.toMatchObject({ code: 'no-home' })
+  const home = await cluster.findHome(account, cluster.host('n6'))
+  // The account's home server knows that a merge is pending.
+  expect((await cluster.run(home.parts.carts.viewAtHome(account))).complete).toBe(false)
+  for (const node of [cluster.host('n5'), home]) node.kill()
+  for (const node of cluster.hosts) if (!node.isUp) node.start()
+  const hasArrived = (): boolean =>
+    cluster.hosts.some((node) => {
+      const view = node.parts.homes.isHome(account) ? node.parts.carts.localView(account) : null
+      return view?.total === 3_000 && view.complete
     })
-    expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
-  },
-)
+  expect(await cluster.until(hasArrived, 60_000)).toBe(true)
+  const next = await cluster.findHome(account, cluster.host('n6'))
+  expect(await cluster.run(next.parts.carts.viewAtHome(account))).toMatchObject({
+    total: 3_000,
+    complete: true,
+  })
+  expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
+})
 
 test('includes changes that only a previous home server of the guest had', async () => {
   cluster = await stockedCluster(3)
@@ -90,22 +86,18 @@ test('includes changes that only a previous home server of the guest had', async
   expect(await cluster.until(() => total() === 2_000, 60_000)).toBe(true)
 })
 
-test(
-  'expired guests’ carts are deleted by cluster time, not by a wall clock',
-  { tags: 'scale' },
-  async () => {
-    cluster = await stockedCluster(3)
-    const guest = cluster.guest()
-    const account = cluster.account()
-    await cluster.add(guest, cluster.host('n1'))
-    await cluster.add(account, cluster.host('n1'))
-    await cluster.waitFor('all is delivered', settled)
-    for (const node of cluster.hosts) node.setClock(400 * dayMs)
-    cluster.setClusterTime(37 * dayMs)
-    await cluster.runFor(120_000)
-    expect(holders(guest)).toHaveLength(3)
-    cluster.setClusterTime(38 * dayMs)
-    expect(await cluster.until(() => holders(guest).length === 0)).toBe(true)
-    expect(holders(account)).toHaveLength(3)
-  },
-)
+test('expired guests’ carts are deleted by cluster time, not by a wall clock', async () => {
+  cluster = await stockedCluster(3)
+  const guest = cluster.guest()
+  const account = cluster.account()
+  await cluster.add(guest, cluster.host('n1'))
+  await cluster.add(account, cluster.host('n1'))
+  await cluster.waitFor('all is delivered', settled)
+  for (const node of cluster.hosts) node.setClock(400 * dayMs)
+  cluster.setClusterTime(37 * dayMs)
+  await cluster.runFor(120_000)
+  expect(holders(guest)).toHaveLength(3)
+  cluster.setClusterTime(38 * dayMs)
+  expect(await cluster.until(() => holders(guest).length === 0)).toBe(true)
+  expect(holders(account)).toHaveLength(3)
+})

@@ -72,27 +72,19 @@ test('a replica stores the first change of a cart as its home server encoded it'
 /** More users than the document cache holds. */
 const manyUsers = Array.from({ length: 2_100 }, (_, number) => `u${number}` as UserId)
 
-test(
-  'replicas for other home servers evict no document that this node serves',
-  { tags: 'scale' },
-  async () => {
-    const { store, add } = createSlowStore()
-    await add('A')
-    for (const other of manyUsers) await add('A', [other])
-    expect([user, ...manyUsers].filter((each) => store.get(each)?.isLoaded)).toEqual([user])
-  },
-)
+test('replicas for other home servers evict no document that this node serves', async () => {
+  const { store, add } = createSlowStore()
+  await add('A')
+  for (const other of manyUsers) await add('A', [other])
+  expect([user, ...manyUsers].filter((each) => store.get(each)?.isLoaded)).toEqual([user])
+})
 
-test(
-  'a home server evicts the least recently used documents without data loss',
-  { tags: 'scale' },
-  async () => {
-    const { store, add } = createSlowStore(() => true)
-    await add('A', manyUsers)
-    await add('A')
-    expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
-    await add('A', manyUsers)
-    for (const each of manyUsers)
-      expect(store.get(each)?.document.contents().lines).toEqual([{ variant: 'A', quantity: 2 }])
-  },
-)
+test('a home server evicts the least recently used documents without data loss', async () => {
+  const { store, add } = createSlowStore(() => true)
+  await add('A', manyUsers)
+  await add('A')
+  expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
+  await add('A', manyUsers)
+  for (const each of manyUsers)
+    expect(store.get(each)?.document.contents().lines).toEqual([{ variant: 'A', quantity: 2 }])
+})

@@ -69,7 +69,7 @@ test('the member whose ack no response needs gets many edits in one message', as
   expect(fewer).toBeLessThan(served.length)
 })
 
-test('a cart that changes without pause does not count as overdue', { tags: 'scale' }, async () => {
+test('a cart that changes without pause does not count as overdue', async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -167,7 +167,7 @@ test('many large concurrent edits are split into messages that fit a frame', asy
   for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
 })
 
-test('members back off from a cart that one of them cannot store', { tags: 'scale' }, async () => {
+test('members back off from a cart that one of them cannot store', async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -183,19 +183,15 @@ test('members back off from a cart that one of them cannot store', { tags: 'scal
   expect(cluster.quantities(user)).toEqual([2, 2, 2])
 })
 
-test(
-  'a cart that changes without pause does not block a hand-off with three acks',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
-    await cluster.runFor(quietMs)
-    const user = cluster.findGuestWithServerSet('n1')
-    const { home } = await cluster.add(user, cluster.host('n1'))
-    const startsMs = cluster.hosts.map(({ running }) => running.clock.monotonicMs())
-    for (const endMs = cluster.nowMs + 20_000; cluster.nowMs < endMs; await cluster.runFor(200))
-      await cluster.add(user, home)
-    const isBlocking = ({ parts }: Host, index: number): boolean =>
-      parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
-    expect(cluster.hosts.filter(isBlocking).map(({ name }) => name)).toEqual([])
-  },
-)
+test('a cart that changes without pause does not block a hand-off with three acks', async () => {
+  const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
+  await cluster.runFor(quietMs)
+  const user = cluster.findGuestWithServerSet('n1')
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  const startsMs = cluster.hosts.map(({ running }) => running.clock.monotonicMs())
+  for (const endMs = cluster.nowMs + 20_000; cluster.nowMs < endMs; await cluster.runFor(200))
+    await cluster.add(user, home)
+  const isBlocking = ({ parts }: Host, index: number): boolean =>
+    parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
+  expect(cluster.hosts.filter(isBlocking).map(({ name }) => name)).toEqual([])
+})

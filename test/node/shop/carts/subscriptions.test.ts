@@ -8,7 +8,7 @@ import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 
-test('a subscription on another node survives a failover and a rebalancing', { tags: 'scale' }, async () => {
+test('a subscription on another node survives a failover and a rebalancing', async () => {
   cluster = await stockedCluster(5)
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))

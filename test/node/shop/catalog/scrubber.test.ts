@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Detection and repair of corrupt or diverged catalogs. */
 
 import { describe, expect, test } from 'vitest'
@@ -99,26 +97,22 @@ describe('a corrupt catalog', () => {
     expect(count(victim, 'catalog_alarms_total')).toBe(0)
   })
 
-  test(
-    'a second corruption after a repair raises an alarm instead of another repair',
-    { tags: 'scale' },
-    async () => {
-      const cluster = await startCluster({ nodes: 4, eligible: 3 })
-      cluster.mayLog = /do not match its digest/
-      const { others } = await settle(cluster, 3)
-      const [victim] = others as [Host]
-      await restart(cluster, victim, () => corruptRow(victim))
-      await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
-      await cluster.poll('it is well', () => problem(victim) === null)
-      corruptRow(victim)
-      victim.parts.catalogReplicator.scrubber.suspect()
-      await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
-      await cluster.fastForward(120_000)
-      expect(count(victim, 'catalog_repairs_total')).toBe(1)
-      expect(rowsMatchDigest(victim)).toBe(false)
-      expect(problem(victim)).toContain('restart the node to retry')
-    },
-  )
+  test('a second corruption after a repair raises an alarm instead of another repair', async () => {
+    const cluster = await startCluster({ nodes: 4, eligible: 3 })
+    cluster.mayLog = /do not match its digest/
+    const { others } = await settle(cluster, 3)
+    const [victim] = others as [Host]
+    await restart(cluster, victim, () => corruptRow(victim))
+    await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
+    await cluster.poll('it is well', () => problem(victim) === null)
+    corruptRow(victim)
+    victim.parts.catalogReplicator.scrubber.suspect()
+    await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
+    await cluster.fastForward(120_000)
+    expect(count(victim, 'catalog_repairs_total')).toBe(1)
+    expect(rowsMatchDigest(victim)).toBe(false)
+    expect(problem(victim)).toContain('restart the node to retry')
+  })
 
   test('no node discards its catalog if all are corrupt at once', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })

@@ -48,41 +48,37 @@ async function read(cluster: SimulatedCluster, id: OrderId): Promise<OrderRecord
   return (await cluster.run(cluster.host('n1').api.orders.get(id))).order
 }
 
-test(
-  'staff erase exactly the account, its guests and guest orders, including on a member that is down',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4, { eligible: 3 })
-    const { api } = cluster.host('n1')
-    const linked = cluster.guest()
-    const unlinked = cluster.guest()
-    const closed = [await buy(cluster, linked), await buy(cluster, unlinked, ' ADA@Example.test')]
-    const { user } = await cluster.run(api.users.register({ email, password, guest: linked }))
-    const open = await buy(cluster, user.id, email)
-    const other = await buy(cluster, unlinked, 'eve@example.test')
-    for (const id of [...closed, other]) await cluster.run(api.orders.change(id, { to: 'shipped' }))
-    const away = cluster.host('n3')
-    away.kill()
-    const report = { account: user.id, closedOrders: 2, openOrders: 1, pending: [{ id: open }] }
-    const { erasures } = cluster.host('n4').api
-    expect(await cluster.run(erasures.preview('Ada@example.TEST'))).toMatchObject(report)
-    expect(findAddress(cluster)).toEqual(expect.arrayContaining(['n1 log', 'n3 log', 'n3 shop']))
-    expect(await cluster.run(erasures.erase('Ada@example.TEST'))).toMatchObject(report)
-    for (const id of closed) expect((await read(cluster, id)).contact).toBeUndefined()
-    expect((await read(cluster, other)).contact?.email).toBe('eve@example.test')
-    expect(await read(cluster, open)).toMatchObject({ contact: { email }, erasure: 'pending' })
-    await cluster.run(api.orders.change(open, { to: 'shipped' }))
-    await cluster.bringBack(away)
-    await expectPurged(cluster)
-    for (const { api: node } of cluster.hosts)
-      for (const one of [user.id, linked, unlinked])
-        expect(node.users.isRevoked({ id: 'any', user: one, since: 0 })).toBe(true)
-    await cluster.runFor(30_000)
-    expect(
-      new Set(cluster.voters().map((name) => computeStateDigest(cluster.host(name).stores.shop))).size,
-    ).toBe(1)
-  },
-)
+test('staff erase exactly the account, its guests and guest orders, including on a member that is down', async () => {
+  const cluster = await stockedCluster(4, { eligible: 3 })
+  const { api } = cluster.host('n1')
+  const linked = cluster.guest()
+  const unlinked = cluster.guest()
+  const closed = [await buy(cluster, linked), await buy(cluster, unlinked, ' ADA@Example.test')]
+  const { user } = await cluster.run(api.users.register({ email, password, guest: linked }))
+  const open = await buy(cluster, user.id, email)
+  const other = await buy(cluster, unlinked, 'eve@example.test')
+  for (const id of [...closed, other]) await cluster.run(api.orders.change(id, { to: 'shipped' }))
+  const away = cluster.host('n3')
+  away.kill()
+  const report = { account: user.id, closedOrders: 2, openOrders: 1, pending: [{ id: open }] }
+  const { erasures } = cluster.host('n4').api
+  expect(await cluster.run(erasures.preview('Ada@example.TEST'))).toMatchObject(report)
+  expect(findAddress(cluster)).toEqual(expect.arrayContaining(['n1 log', 'n3 log', 'n3 shop']))
+  expect(await cluster.run(erasures.erase('Ada@example.TEST'))).toMatchObject(report)
+  for (const id of closed) expect((await read(cluster, id)).contact).toBeUndefined()
+  expect((await read(cluster, other)).contact?.email).toBe('eve@example.test')
+  expect(await read(cluster, open)).toMatchObject({ contact: { email }, erasure: 'pending' })
+  await cluster.run(api.orders.change(open, { to: 'shipped' }))
+  await cluster.bringBack(away)
+  await expectPurged(cluster)
+  for (const { api: node } of cluster.hosts)
+    for (const one of [user.id, linked, unlinked])
+      expect(node.users.isRevoked({ id: 'any', user: one, since: 0 })).toBe(true)
+  await cluster.runFor(30_000)
+  expect(
+    new Set(cluster.voters().map((name) => computeStateDigest(cluster.host(name).stores.shop))).size,
+  ).toBe(1)
+})
 
 test('an idle shop finishes erasing an account with many orders, and compacts a long log', async () => {
   const limits = { logEntriesMax: 20_000, logStepEntriesMax: 20, snapshotChunkSizeBytes: 65_536 }
@@ -100,7 +96,7 @@ test('an idle shop finishes erasing an account with many orders, and compacts a 
   await expectPurged(cluster)
 })
 
-test('a former voter drops its old rows and log, and can vote again', { tags: 'scale' }, async () => {
+test('a former voter drops its old rows and log, and can vote again', async () => {
   const cluster = await stockedCluster(4)
   const { api } = cluster.primary as Host
   const user = (await cluster.run(api.users.register({ email, password }))).user.id
@@ -115,65 +111,57 @@ test('a former voter drops its old rows and log, and can vote again', { tags: 's
   await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
 })
 
-test(
-  'a former primary does not restart its log from its uncommitted last entry',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4)
-    const former = cluster.primary as Host
-    const others = cluster.hosts.filter((host) => host !== former)
-    const user = (await cluster.run(former.api.users.register({ email, password }))).user.id
-    const lostTerm = former.parts.raftDriver.raft.term
-    cluster.network.partition([[former.id], others.map(({ id }) => id)])
-    former.api.users.logOutEverywhere(user).catch(() => undefined)
-    await cluster.waitFor('another one leads', () => others.some(({ parts }) => parts.raftDriver.isPrimary()))
-    former.kill()
-    const { api } = cluster.primary as Host
-    await cluster.run(api.cluster.patchMember(former.name, { eligible: false }))
-    await cluster.waitFor(
-      'it votes no more',
-      () => cluster.voters().length > 0 && !cluster.voters().includes(former.name),
-    )
-    await cluster.run(api.erasures.deleteAccount({ user, password }))
-    cluster.network.heal()
-    await cluster.bringBack(former)
-    await expectPurged(cluster)
-    expect(former.stores.log.snapshotTerm()).toBeGreaterThan(lostTerm)
-    await cluster.run(api.cluster.patchMember(former.name, { eligible: true }))
-    await cluster.join()
-    await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
-  },
-)
+test('a former primary does not restart its log from its uncommitted last entry', async () => {
+  const cluster = await stockedCluster(4)
+  const former = cluster.primary as Host
+  const others = cluster.hosts.filter((host) => host !== former)
+  const user = (await cluster.run(former.api.users.register({ email, password }))).user.id
+  const lostTerm = former.parts.raftDriver.raft.term
+  cluster.network.partition([[former.id], others.map(({ id }) => id)])
+  former.api.users.logOutEverywhere(user).catch(() => undefined)
+  await cluster.waitFor('another one leads', () => others.some(({ parts }) => parts.raftDriver.isPrimary()))
+  former.kill()
+  const { api } = cluster.primary as Host
+  await cluster.run(api.cluster.patchMember(former.name, { eligible: false }))
+  await cluster.waitFor(
+    'it votes no more',
+    () => cluster.voters().length > 0 && !cluster.voters().includes(former.name),
+  )
+  await cluster.run(api.erasures.deleteAccount({ user, password }))
+  cluster.network.heal()
+  await cluster.bringBack(former)
+  await expectPurged(cluster)
+  expect(former.stores.log.snapshotTerm()).toBeGreaterThan(lostTerm)
+  await cluster.run(api.cluster.patchMember(former.name, { eligible: true }))
+  await cluster.join()
+  await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
+})
 
-test(
-  'another account’s cart retains no e-mail address from a refused or delayed order',
-  { tags: 'scale' },
-  async () => {
-    const customer = await newCustomer(2)
-    const { cluster, home } = customer
-    cluster.mayLog = /Orders are waiting/
-    const user = cluster.account()
-    const place = async (key: string, hash: string): Promise<OrderRecord> =>
-      (await cluster.run(home.api.orders.place(user, { key, hash, contact: { email } }))).order
-    await cluster.add(user, home)
-    const { hash } = await cluster.run(home.api.carts.view(user))
-    await customer.setPrice('LAMP', 2_000)
-    expect((await place('refused', hash)).status).toBe('refused')
-    await cluster.runFor(5_000)
-    expect((await cluster.run(home.api.carts.view(user))).items).toMatchObject([{ previousPrice: 1_000 }])
-    customer.loseVoters()
-    const { id, status } = await place('late', '*')
-    expect(status).toBe('pending')
-    expect(findAddress(cluster)).toEqual(expect.arrayContaining(['n1 local', 'n2 local']))
-    customer.regainVoters()
-    await cluster.waitFor('it is decided', () => customer.decided().length === 2)
-    await cluster.run(home.api.orders.cancel(user, id))
-    await cluster.add(user, home, 3)
-    await cluster.run(home.api.erasures.erase(email))
-    await expectPurged(cluster)
-    expect(cluster.quantities(user).slice(0, 2)).toEqual([3, 3])
-  },
-)
+test('another account’s cart retains no e-mail address from a refused or delayed order', async () => {
+  const customer = await newCustomer(2)
+  const { cluster, home } = customer
+  cluster.mayLog = /Orders are waiting/
+  const user = cluster.account()
+  const place = async (key: string, hash: string): Promise<OrderRecord> =>
+    (await cluster.run(home.api.orders.place(user, { key, hash, contact: { email } }))).order
+  await cluster.add(user, home)
+  const { hash } = await cluster.run(home.api.carts.view(user))
+  await customer.setPrice('LAMP', 2_000)
+  expect((await place('refused', hash)).status).toBe('refused')
+  await cluster.runFor(5_000)
+  expect((await cluster.run(home.api.carts.view(user))).items).toMatchObject([{ previousPrice: 1_000 }])
+  customer.loseVoters()
+  const { id, status } = await place('late', '*')
+  expect(status).toBe('pending')
+  expect(findAddress(cluster)).toEqual(expect.arrayContaining(['n1 local', 'n2 local']))
+  customer.regainVoters()
+  await cluster.waitFor('it is decided', () => customer.decided().length === 2)
+  await cluster.run(home.api.orders.cancel(user, id))
+  await cluster.add(user, home, 3)
+  await cluster.run(home.api.erasures.erase(email))
+  await expectPurged(cluster)
+  expect(cluster.quantities(user).slice(0, 2)).toEqual([3, 3])
+})
 
 test('a restore repeats recorded erasures, but keeps the contact of orders open in the backup', async () => {
   const cluster = await stockedCluster(1)

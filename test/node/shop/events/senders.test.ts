@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Other members render and send for the primary, and no failure of theirs breaks P11, P15 or P22. */
 
 import { expect, test } from 'vitest'
@@ -14,7 +12,6 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { composePlainMail } from '../../../sim/machines/mail-server.ts'
 
 const addresses = { senderAddress: 'shop@sim.test', merchantAddress: null }
-const scale = { tags: 'scale' } as const
 
 async function openShop(nodes: number, connectionsMax: number | null = null) {
   const cluster = await stockedCluster(nodes)
@@ -85,7 +82,7 @@ async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openSho
   return peaks
 }
 
-test('all other members share a sale, within the connections of the SMTP server', scale, async () => {
+test('all other members share a sale, within the connections of the SMTP server', async () => {
   const shop = await openShop(6)
   const peaks = await startSale(shop)
   await shop.cluster.waitFor('all have arrived', () => shop.mails.length === 72)
@@ -102,7 +99,7 @@ test('a limit that the SMTP URL sets also holds for slow e-mails', async () => {
   expect(startedCount).toBe(3)
 })
 
-test('a password reset does not wait behind a sale', scale, async () => {
+test('a password reset does not wait behind a sale', async () => {
   const shop = await openShop(3)
   const { cluster, primary, mails } = shop
   await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))

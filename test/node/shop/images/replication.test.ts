@@ -61,29 +61,24 @@ async function addSlowNode(cluster: SimulatedCluster, writeMs: number): Promise<
   return host
 }
 
-test(
-  'a move to three new machines keeps all images, also those that no product refers to',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3)
-    const old = [...cluster.hosts]
-    await refer(cluster, (await upload(cluster, old[0] as Host, 300)).slice(0, 5))
-    for (const leaving of old) {
-      const added = await addSlowNode(cluster, 100)
-      const startedAtMs = cluster.nowMs
-      const isHealthy = (): boolean =>
-        cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.')
-      // A run with the full cases checks after every event.
-      await cluster.poll('some node says that all is well', isHealthy, hasFullCases ? 0 : 20)
-      expect(added.images.files.size).toBe(300)
-      // Sequential transfers would take 30 seconds.
-      expect(cluster.nowMs - startedAtMs).toBeLessThan(8_000)
-      leaving.isRemoved = true
-      await cluster.run(added.api.cluster.removeMember(leaving.name))
-      leaving.kill()
-    }
-  },
-)
+test('a move to three new machines keeps all images, also those that no product refers to', async () => {
+  const cluster = await stockedCluster(3)
+  const old = [...cluster.hosts]
+  await refer(cluster, (await upload(cluster, old[0] as Host, 300)).slice(0, 5))
+  for (const leaving of old) {
+    const added = await addSlowNode(cluster, 100)
+    const startedAtMs = cluster.nowMs
+    const isHealthy = (): boolean => cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.')
+    // A run with the full cases checks after every event.
+    await cluster.poll('some node says that all is well', isHealthy, hasFullCases ? 0 : 20)
+    expect(added.images.files.size).toBe(300)
+    // Sequential transfers would take 30 seconds.
+    expect(cluster.nowMs - startedAtMs).toBeLessThan(8_000)
+    leaving.isRemoved = true
+    await cluster.run(added.api.cluster.removeMember(leaving.name))
+    leaving.kill()
+  }
+})
 
 test('a new member reports a backlog until it has listed the images of its peers', async () => {
   const cluster = await stockedCluster(3)
@@ -102,32 +97,28 @@ test('a new member reports a backlog until it has listed the images of its peers
   expect(added.images.files.size).toBe(5)
 })
 
-test(
-  'a removal is rejected, with progress, until the other members have the images',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3)
-    const [first, second] = cluster.hosts as Three
-    await upload(cluster, first, 60)
-    await waitUntilCopied(cluster, 60)
-    const added = await addSlowNode(cluster, 2_000)
-    const progress = /n4 \(images: \d+ of 60 left\)/
-    await expect(cluster.run(second.api.cluster.removeMember(first.name, true, true))).rejects.toMatchObject({
-      code: 'conflict',
-      message: expect.stringMatching(progress),
-      data: { awaitedBy: ['n4'] },
-    })
-    expect(readStatus(second)).toMatch(progress)
-    expect(second.api.cluster.view().fetching).toEqual(['n4'])
-    expect(second.parts.members.get(first.id)?.eligible).toBe(true)
-    await waitUntilHealthy(cluster)
-    first.isRemoved = true
-    await cluster.run(second.api.cluster.removeMember(first.name))
-    expect(added.images.files.size).toBe(60)
-    await cluster.waitFor('it knows', () => first.parts.members.isRemoved(first.id))
-    await expect(upload(cluster, first, 1)).rejects.toMatchObject({ code: 'no-primary' })
-  },
-)
+test('a removal is rejected, with progress, until the other members have the images', async () => {
+  const cluster = await stockedCluster(3)
+  const [first, second] = cluster.hosts as Three
+  await upload(cluster, first, 60)
+  await waitUntilCopied(cluster, 60)
+  const added = await addSlowNode(cluster, 2_000)
+  const progress = /n4 \(images: \d+ of 60 left\)/
+  await expect(cluster.run(second.api.cluster.removeMember(first.name, true, true))).rejects.toMatchObject({
+    code: 'conflict',
+    message: expect.stringMatching(progress),
+    data: { awaitedBy: ['n4'] },
+  })
+  expect(readStatus(second)).toMatch(progress)
+  expect(second.api.cluster.view().fetching).toEqual(['n4'])
+  expect(second.parts.members.get(first.id)?.eligible).toBe(true)
+  await waitUntilHealthy(cluster)
+  first.isRemoved = true
+  await cluster.run(second.api.cluster.removeMember(first.name))
+  expect(added.images.files.size).toBe(60)
+  await cluster.waitFor('it knows', () => first.parts.members.isRemoved(first.id))
+  await expect(upload(cluster, first, 1)).rejects.toMatchObject({ code: 'no-primary' })
+})
 
 test('steady uploads block neither a healthy status nor a removal', async () => {
   const cluster = await stockedCluster(4)
@@ -144,7 +135,6 @@ test('steady uploads block neither a healthy status nor a removal', async () => 
 
 test.each([1, 2])(
   'no upload that a member acknowledges during its removal is lost (--cart-acks %i)',
-  { tags: 'scale' },
   async (cartAcks) => {
     const cluster = await stockedCluster(4, { nodeConfig: { cartAcks } })
     const [first, leaving] = cluster.hosts as Three
@@ -218,33 +208,29 @@ test('a removal detects image files that were just deleted from other members’
   expect(others.map(({ images }) => images.files.size)).toEqual([3, 3])
 })
 
-test(
-  'removing a dead member needs confirmation only if it may have the last copy of an image',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(5)
-    const [first, second, third] = cluster.hosts as Three
-    const { cluster: control } = third.api
-    const names = await upload(cluster, first, 2)
-    await refer(cluster, names)
-    await waitUntilCopied(cluster, 2)
-    second.kill()
-    await cluster.run(control.removeMember(second.name))
-    first.kill()
-    for (const { images } of cluster.up) images.files.delete(names[0] as ImageName)
-    await cluster.poll('it is missed', () =>
-      control.view().condition.troubles.some(({ kind }) => kind === 'unavailable'),
-    )
-    const refusal = { code: 'needs-confirmation', data: { confirm: 'data-loss' } }
-    await expect(cluster.run(control.removeMember(first.name, true))).rejects.toMatchObject(refusal)
-    await expect(cluster.run(control.patchMember(first.name, { replaceable: true }))).rejects.toMatchObject(
-      refusal,
-    )
-    await cluster.run(control.patchMember(first.name, { replaceable: true }, false, true))
-    await cluster.bringBack(first)
-    await waitUntilCopied(cluster, 2)
-  },
-)
+test('removing a dead member needs confirmation only if it may have the last copy of an image', async () => {
+  const cluster = await stockedCluster(5)
+  const [first, second, third] = cluster.hosts as Three
+  const { cluster: control } = third.api
+  const names = await upload(cluster, first, 2)
+  await refer(cluster, names)
+  await waitUntilCopied(cluster, 2)
+  second.kill()
+  await cluster.run(control.removeMember(second.name))
+  first.kill()
+  for (const { images } of cluster.up) images.files.delete(names[0] as ImageName)
+  await cluster.poll('it is missed', () =>
+    control.view().condition.troubles.some(({ kind }) => kind === 'unavailable'),
+  )
+  const refusal = { code: 'needs-confirmation', data: { confirm: 'data-loss' } }
+  await expect(cluster.run(control.removeMember(first.name, true))).rejects.toMatchObject(refusal)
+  await expect(cluster.run(control.patchMember(first.name, { replaceable: true }))).rejects.toMatchObject(
+    refusal,
+  )
+  await cluster.run(control.patchMember(first.name, { replaceable: true }, false, true))
+  await cluster.bringBack(first)
+  await waitUntilCopied(cluster, 2)
+})
 
 test('a lost image shows in status and backups until its product changes; it blocks no removal', async () => {
   const cluster = await stockedCluster(4)

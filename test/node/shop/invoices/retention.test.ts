@@ -1,5 +1,3 @@
-// @module-tag quick
-
 import { expect, test } from 'vitest'
 import { getRetainedUntil, getRetentionCutoff } from '../../../../node/shop/invoices/retention.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'

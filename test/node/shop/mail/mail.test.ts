@@ -6,36 +6,12 @@
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
-import type { OrderId, Sku } from '../../../../node/util/ids.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { composePlainMail } from '../../../sim/machines/mail-server.ts'
-
-const addresses = { senderAddress: 'shop@sim.test', merchantAddress: 'merchant@sim.test' }
-const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
-const status = (cluster: SimulatedCluster) => cluster.run(first(cluster).api.mail.status())
-
-async function switchOn(cluster: SimulatedCluster): Promise<SimulatedCluster> {
-  cluster.network.hasSmtp = () => true
-  await cluster.run(first(cluster).api.settings.update(mailSetting, () => addresses))
-  await cluster.waitFor('e-mail is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
-  return cluster
-}
-
-async function order(cluster: SimulatedCluster, email = 'ada@sim.test', client?: string): Promise<OrderId> {
-  const user = cluster.guest()
-  await cluster.add(user, first(cluster))
-  const request = { key: 'k', hash: '*', contact: { email }, client }
-  return (await cluster.run(first(cluster).api.orders.place(user, request))).order.id
-}
-
-/** Returns the orders whose e-mails an address got, with duplicates. */
-function received({ network }: SimulatedCluster, address = 'ada@sim.test'): string[] {
-  return network.mailServer.mails
-    .filter(({ to }) => to === address)
-    .map(({ subject }) => subject.split(' ')[1] ?? '')
-}
+import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
 test('switching SMTP on sends no old e-mail, which can still be previewed', async () => {
   const cluster = await stockedCluster(1)
@@ -122,41 +98,6 @@ test('a refused recipient is listed, delays and repeats nothing else, and is res
   expect((await status(cluster)).queues[0]?.state.givenUp).toEqual([])
 })
 
-test(
-  'hundreds of deferred e-mails delay no other, outlast a failover, and are given up after three days',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await switchOn(await stockedCluster(3))
-    const { mailServer } = cluster.network
-    // Otherwise some of the merchant's copies are held, and given up too.
-    const unlimited = { ...addresses, unverifiedPerHourMax: 1_000 }
-    await cluster.run(first(cluster).api.settings.update(mailSetting, () => unlimited))
-    mailServer.refuse = ({ to }) =>
-      to.endsWith('@full.test') ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
-    const { carts, orders } = first(cluster).api
-    const orderAndCancel = async (number: number): Promise<void> => {
-      const user = cluster.guest()
-      await carts.change(user, { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 })
-      const request = { key: 'k', hash: '*', contact: { email: `${number}@full.test` } }
-      await orders.change((await orders.place(user, request)).order.id, { to: 'cancelled' })
-    }
-    for (let count = 0; count < 260; count += 20)
-      await cluster.run(Promise.all(Array.from({ length: 20 }, (_, index) => orderAndCancel(count + index))))
-    const placed = await order(cluster)
-    expect(await cluster.until(() => received(cluster).includes(placed), 20_000)).toBe(true)
-    await cluster.runFor(2_000)
-    cluster.primary?.kill()
-    await cluster.runFor(5_000)
-    expect((await status(cluster)).queues[0]?.state).toMatchObject({ waiting: 520, givenUp: [] })
-    const { metrics } = (cluster.primary as Host).parts
-    await order(cluster)
-    await cluster.waitFor('the next arrives', () => received(cluster).length === 2)
-    cluster.setClusterTime(3 * 86_400_000 + 600_000)
-    await cluster.poll('the first are given up', () => metrics.value('mails_undeliverable_total') === 260)
-    expect((await status(cluster)).queues[0]?.state).toMatchObject({ waiting: 260, givenUp: { length: 50 } })
-  },
-)
-
 test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => {
   const cluster = await switchOn(await stockedCluster(nodes))
   const { network } = cluster
@@ -173,25 +114,21 @@ test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => 
   expect(network.mailServer.mails).toHaveLength(6)
 })
 
-test(
-  'a primary that is paused and replaced repeats no e-mail that it sent a moment earlier',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await switchOn(await stockedCluster(3))
-    const { network } = cluster
-    for (let turn = 0; turn < 3; turn += 1) {
-      await order(cluster, `${turn}@sim.test`)
-      await cluster.waitFor('both arrive', () => network.mailServer.mails.length >= 2 * (turn + 1))
-      await cluster.runFor(300)
-      const { id } = cluster.primary!
-      network.pause(id)
-      await cluster.runFor(2_000)
-      network.resume(id)
-      await cluster.runFor(3_000 + 300 * turn)
-    }
-    expect(network.mailServer.mails).toHaveLength(6)
-  },
-)
+test('a primary that is paused and replaced repeats no e-mail that it sent a moment earlier', async () => {
+  const cluster = await switchOn(await stockedCluster(3))
+  const { network } = cluster
+  for (let turn = 0; turn < 3; turn += 1) {
+    await order(cluster, `${turn}@sim.test`)
+    await cluster.waitFor('both arrive', () => network.mailServer.mails.length >= 2 * (turn + 1))
+    await cluster.runFor(300)
+    const { id } = cluster.primary!
+    network.pause(id)
+    await cluster.runFor(2_000)
+    network.resume(id)
+    await cluster.runFor(3_000 + 300 * turn)
+  }
+  expect(network.mailServer.mails).toHaveLength(6)
+})
 
 test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets don’t share', async () => {
   const cluster = await switchOn(await stockedCluster(1))

@@ -150,15 +150,11 @@ test('an order that was never placed accepts no payment', () => {
   expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'conflict' })
 })
 
-test(
-  'the history of a looping integration is bounded, and all payments can still be refunded',
-  { tags: 'scale' },
-  () => {
-    const shop = placed()
-    for (let count = 2; count < 200; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
-    expect(orderIn(shop).history).toHaveLength(200)
-    expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
-    for (let count = 2; count < 200; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
-    expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
-  },
-)
+test('the history of a looping integration is bounded, and all payments can still be refunded', () => {
+  const shop = placed()
+  for (let count = 2; count < 200; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
+  expect(orderIn(shop).history).toHaveLength(200)
+  expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
+  for (let count = 2; count < 200; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
+  expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
+})

@@ -133,28 +133,24 @@ test('an order makes no voter look for new settings, revocations or erasures', a
   ])
 })
 
-test(
-  'orders are not announced one by one, and non-voters pull them in pages from the followers',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3, { hasOwnVoters: true })
-    const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
-    for (const customer of customers) await customer.add()
-    const primary = cluster.primary as Host
-    let announcements = 0
-    primary.parts.announcer.announced.on(() => (announcements += 1))
-    cluster.sent.length = 0
-    for (const customer of customers) {
-      await customer.place('key')
-      await cluster.runFor(100)
-    }
-    const pulls = cluster.sent.filter(({ request }) => request.kind === 'order-outcome-changes')
-    const followers = cluster.hosts.slice(3).filter((host) => host !== primary)
-    expect(announcements).toBeLessThan(10)
-    expect(new Set(pulls.map(({ to }) => to))).toEqual(new Set(followers.map(({ id }) => id)))
-    expect(pulls.length).toBeLessThanOrEqual(3 * announcements)
-  },
-)
+test('orders are not announced one by one, and non-voters pull them in pages from the followers', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
+  const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
+  for (const customer of customers) await customer.add()
+  const primary = cluster.primary as Host
+  let announcements = 0
+  primary.parts.announcer.announced.on(() => (announcements += 1))
+  cluster.sent.length = 0
+  for (const customer of customers) {
+    await customer.place('key')
+    await cluster.runFor(100)
+  }
+  const pulls = cluster.sent.filter(({ request }) => request.kind === 'order-outcome-changes')
+  const followers = cluster.hosts.slice(3).filter((host) => host !== primary)
+  expect(announcements).toBeLessThan(10)
+  expect(new Set(pulls.map(({ to }) => to))).toEqual(new Set(followers.map(({ id }) => id)))
+  expect(pulls.length).toBeLessThanOrEqual(3 * announcements)
+})
 
 test.for([
   { nodes: 3, announcements: 0 },

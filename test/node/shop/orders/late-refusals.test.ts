@@ -40,19 +40,15 @@ test('a refusal that the response reports is not late, even if it took the outbo
   expect(await readChanges(customer)).toEqual([])
 })
 
-test(
-  'a refusal after an outage is marked once, although every replica proposes the order',
-  { tags: 'scale' },
-  async () => {
-    const customer = await newCustomerWithCart(3)
-    customer.loseVoters()
-    expect((await customer.place('key', unknownCode)).order.status).toBe('pending')
-    await customer.cluster.runFor(10_000)
-    customer.regainVoters()
+test('a refusal after an outage is marked once, although every replica proposes the order', async () => {
+  const customer = await newCustomerWithCart(3)
+  customer.loseVoters()
+  expect((await customer.place('key', unknownCode)).order.status).toBe('pending')
+  await customer.cluster.runFor(10_000)
+  customer.regainVoters()
 
-    expect(await readChanges(customer)).toMatchObject([lateRefusal])
-  },
-)
+  expect(await readChanges(customer)).toMatchObject([lateRefusal])
+})
 
 test('a refusal without lines gets its contact if only the response was lost, even on a crash', async () => {
   const customer = await newCustomerWithCart()

@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /**
  * The money and the stock of an order, over random histories and in the cases that need a rule of their own.
  */
@@ -153,40 +151,36 @@ function expectConsistent(priced: PricedOrder): void {
   expect(broken.length === 0 ? null : { broken, order }).toBeNull()
 }
 
-test(
-  'random histories keep money, tax, stock, shipments, past revisions and the sales figures consistent',
-  { tags: 'scale' },
-  () => {
-    const voter = createStateMachine()
-    const states = new Set<OrderRecord['payment']>()
-    const orders = Array.from({ length: cases(400, 80) }, (_, seed) => {
-      const random = seededRandom(seed)
-      const order = new PricedOrder(voter, randomInput(random))
-      const results: OrderRecord[] = []
-      for (let step = 0; step < 15; step += 1) {
-        const { result } = order.change(randomChange(random, order.record))
-        if (result.ok) results.push(result.value as OrderRecord)
-        // A command that throws is a conflict too, but names no status.
-        expect(result.ok || 'status' in result.data).toBe(true)
-        expectConsistent(order)
-        states.add(order.record.payment)
-      }
-      // What the invoice deducts is no part of the history.
-      const { invoicedRevision } = order.record
-      for (const result of results)
-        expect(getOrderAtRevision(order.record, result.history.length)).toEqual({
-          ...result,
-          invoicedRevision,
-        })
-      return order.record
-    })
-    const active = orders.filter(({ status }) => ['placed', 'paid', 'shipped'].includes(status))
-    const owed = sum(active.map((order) => order.total - getLedger(order).credited))
-    expect(summarize(voter.shop, '2026').hours).toMatchObject([{ placed: active.length, total: owed }])
-    expect(voter.shop.orders.state()).toEqual(computeOrdersDigest(orders))
-    expect(states.size).toBe(6)
-  },
-)
+test('random histories keep money, tax, stock, shipments, past revisions and the sales figures consistent', () => {
+  const voter = createStateMachine()
+  const states = new Set<OrderRecord['payment']>()
+  const orders = Array.from({ length: cases(400, 80) }, (_, seed) => {
+    const random = seededRandom(seed)
+    const order = new PricedOrder(voter, randomInput(random))
+    const results: OrderRecord[] = []
+    for (let step = 0; step < 15; step += 1) {
+      const { result } = order.change(randomChange(random, order.record))
+      if (result.ok) results.push(result.value as OrderRecord)
+      // A command that throws is a conflict too, but names no status.
+      expect(result.ok || 'status' in result.data).toBe(true)
+      expectConsistent(order)
+      states.add(order.record.payment)
+    }
+    // What the invoice deducts is no part of the history.
+    const { invoicedRevision } = order.record
+    for (const result of results)
+      expect(getOrderAtRevision(order.record, result.history.length)).toEqual({
+        ...result,
+        invoicedRevision,
+      })
+    return order.record
+  })
+  const active = orders.filter(({ status }) => ['placed', 'paid', 'shipped'].includes(status))
+  const owed = sum(active.map((order) => order.total - getLedger(order).credited))
+  expect(summarize(voter.shop, '2026').hours).toMatchObject([{ placed: active.length, total: owed }])
+  expect(voter.shop.orders.state()).toEqual(computeOrdersDigest(orders))
+  expect(states.size).toBe(6)
+})
 
 type Case = Omit<TotalsInput, 'pricesIncludeTax'> & {
   name: string

@@ -222,7 +222,7 @@ test('a search ignores case, accents and the order of words, and no field name m
     for (const q of texts) expect(search(shop, { q }), `${q}`).toEqual(numbers)
 })
 
-test('searches, counts and erasure reach the oldest of many orders', { tags: 'scale' }, () => {
+test('searches, counts and erasure reach the oldest of many orders', () => {
   const { shop } = memoryStores()
   const count = sliceLengths.first + Math.max(sliceLengths.later, contactsPerStep) + 300
   const all = insertOrders(shop, count, (number) => ({
@@ -263,23 +263,19 @@ test('searches, counts and erasure reach the oldest of many orders', { tags: 'sc
   })
 })
 
-test(
-  'the first page of a search has the oldest customer, and then the oldest product',
-  { tags: 'scale' },
-  () => {
-    const { shop } = memoryStores()
-    const count = 2 * scanLengths.indexed + 10
-    const all = insertOrders(shop, count, (number) => ({
-      ...createOrder(number),
-      lines: [{ ...intentLine('a', 1, 1), title: [2, count].includes(number) ? 'Rose tea' : 't' }],
-      contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
-    }))
-    indexAllOrders(shop)
-    const { items, next } = runReport(shop, pageReport, { q: 'rose', limit: 50, timeline: null })
-    expect(items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id, all[1]?.id])
-    expect(next).toBeNull()
-  },
-)
+test('the first page of a search has the oldest customer, and then the oldest product', () => {
+  const { shop } = memoryStores()
+  const count = 2 * scanLengths.indexed + 10
+  const all = insertOrders(shop, count, (number) => ({
+    ...createOrder(number),
+    lines: [{ ...intentLine('a', 1, 1), title: [2, count].includes(number) ? 'Rose tea' : 't' }],
+    contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
+  }))
+  indexAllOrders(shop)
+  const { items, next } = runReport(shop, pageReport, { q: 'rose', limit: 50, timeline: null })
+  expect(items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id, all[1]?.id])
+  expect(next).toBeNull()
+})
 
 test('the primary sends a search to another voter, and answers it itself if that is cut off', async () => {
   const cluster = await stockedCluster(3)

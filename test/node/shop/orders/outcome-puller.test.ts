@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /**
  * An order writes no cart. Each replica looks up the sold entries, and a non-voter pulls them for that
  * purpose.

@@ -171,7 +171,7 @@ describe('money is exact', () => {
     return customer
   }
 
-  test('a total just below the limit is exact', { tags: 'scale' }, async () => {
+  test('a total just below the limit is exact', async () => {
     const price = Math.floor(orderTotalMax / (400 * 999))
     const customer = await filled(price, 400)
     const { order } = await customer.place('key-1')

@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Reading, cancelling and shipping orders, committed or pending. */
 
 import { describe, expect, test } from 'vitest'

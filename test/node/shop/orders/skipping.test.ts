@@ -104,7 +104,7 @@ test('a home server that skips the sale of a cart it serves hides the entries al
   expect(await view()).toMatchObject({ items: [], complete: true })
 })
 
-test('no outcome is skipped while a shopper listens', { tags: 'scale' }, async () => {
+test('no outcome is skipped while a shopper listens', async () => {
   const cluster = await withSmallPages(3, true)
   const customer = new Customer(cluster, 3)
   await customer.add()

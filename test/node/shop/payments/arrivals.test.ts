@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** The books don't depend on when and how the shop learns what has happened at a provider (P21). */
 
 import { describe, expect, test } from 'vitest'

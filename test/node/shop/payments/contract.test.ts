@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** What holds for every gateway (P21), on a simulated cluster that has all three. */
 
 import { describe, expect, test } from 'vitest'

@@ -256,7 +256,7 @@ test('a direct debit whose order a restore lost is reported when it arrives', as
   expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment }])
 })
 
-test('an idle shop reads Stripe’s events less often than every minute', { tags: 'scale' }, async () => {
+test('an idle shop reads Stripe’s events less often than every minute', async () => {
   const shop = await new StripeShop().start({ hasOwnVoters: true })
   await shop.pass(2_000)
   shop.account.requests.length = 0

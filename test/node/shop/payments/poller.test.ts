@@ -8,26 +8,22 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { Killed } from '../../../sim/machines/disk.ts'
 import { StripeShop } from './stripe-shop.ts'
 
-test(
-  'an event that keeps failing blocks no other, and is handled once it works',
-  { tags: 'scale' },
-  async () => {
-    const shop = await new StripeShop().start()
-    const good = shop.id
-    const goodPayment = await shop.pay()
-    const bad = (shop.id = await shop.place())
-    const badPayment = await shop.pay()
-    await shop.settle()
-    shop.lose = ({ path }) => (path.includes(badPayment) ? 'request' : null)
-    for (const payment of [goodPayment, badPayment]) shop.account.refundInDashboard(payment, 100)
-    shop.id = good
-    await shop.waitFor(() => getLedger(shop.order).refunded === 100)
-    shop.id = bad
-    expect(getLedger(shop.order).refunded).toBe(0)
-    shop.lose = () => null
-    await shop.waitFor(() => getLedger(shop.order).refunded === 100)
-  },
-)
+test('an event that keeps failing blocks no other, and is handled once it works', async () => {
+  const shop = await new StripeShop().start()
+  const good = shop.id
+  const goodPayment = await shop.pay()
+  const bad = (shop.id = await shop.place())
+  const badPayment = await shop.pay()
+  await shop.settle()
+  shop.lose = ({ path }) => (path.includes(badPayment) ? 'request' : null)
+  for (const payment of [goodPayment, badPayment]) shop.account.refundInDashboard(payment, 100)
+  shop.id = good
+  await shop.waitFor(() => getLedger(shop.order).refunded === 100)
+  shop.id = bad
+  expect(getLedger(shop.order).refunded).toBe(0)
+  shop.lose = () => null
+  await shop.waitFor(() => getLedger(shop.order).refunded === 100)
+})
 
 test('a payment that ends two primaries is not recorded by a third while they are gone', async () => {
   const shop = new StripeShop()

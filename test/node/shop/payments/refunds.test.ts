@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
@@ -109,7 +107,7 @@ test('a refund spans several payments, and leaves the part of a transfer due', a
 test.for(['refused', 'pending', 'succeeded'] as const)(
   'a refund that was %s and fails is due again',
   async (first) => {
-    // One case shows that a non-voter can wait for the responses.
+    // Run one of the cases on four nodes, to show that the refund also works through a non-voter.
     const { shop } = await startPaid({ hasOwnVoters: first === 'refused' })
     const { account } = shop
     if (first === 'pending') account.refundStatus = first

@@ -124,24 +124,20 @@ test('a plain change copies nothing until an admin asks, and versions cover many
   expect(catalog.version() - before).toBeLessThan(10)
 })
 
-test(
-  'the next primary finishes the work, and every copy outlives the node that made it',
-  { tags: 'scale' },
-  async () => {
-    const { cluster, hosts } = await start(3)
-    await importChanges(cluster, ...range(100).map((index) => withImages(`p${index}`, old(index))))
-    await cluster.waitFor('some products are rewritten', () => hosts.requests.length >= 70)
-    expect(sources(first(cluster), 'p0').every(isCopy)).toBe(true)
-    cluster.primary?.kill()
-    await cluster.waitFor('there is a new primary', () => cluster.primary !== null)
-    expect(await waitForStatus(cluster)).toMatchObject({ copied: 100, failed: 0 })
-    expect(hosts.requests.length).toBeLessThan(120)
-    for (const index of range(100)) {
-      const url = parseImageUrl(sources(first(cluster), `p${index}`)[0] ?? '')
-      expect(cluster.up.some(({ images }) => url !== null && images.files.has(url.name))).toBe(true)
-    }
-  },
-)
+test('the next primary finishes the work, and every copy outlives the node that made it', async () => {
+  const { cluster, hosts } = await start(3)
+  await importChanges(cluster, ...range(100).map((index) => withImages(`p${index}`, old(index))))
+  await cluster.waitFor('some products are rewritten', () => hosts.requests.length >= 70)
+  expect(sources(first(cluster), 'p0').every(isCopy)).toBe(true)
+  cluster.primary?.kill()
+  await cluster.waitFor('there is a new primary', () => cluster.primary !== null)
+  expect(await waitForStatus(cluster)).toMatchObject({ copied: 100, failed: 0 })
+  expect(hosts.requests.length).toBeLessThan(120)
+  for (const index of range(100)) {
+    const url = parseImageUrl(sources(first(cluster), `p${index}`)[0] ?? '')
+    expect(cluster.up.some(({ images }) => url !== null && images.files.has(url.name))).toBe(true)
+  }
+})
 
 test('edits and deletions during a download are kept', async () => {
   const { cluster, hosts } = await start(1)
@@ -210,28 +206,24 @@ test('a permanent failure stays linked and listed until retried or the product i
   expect(cluster.events.join()).not.toContain('secret@')
 })
 
-test(
-  'a dead host costs a few requests, delays no other host, and its images fail in the end',
-  { tags: 'scale' },
-  async () => {
-    const { cluster, hosts } = await start(1)
-    hosts.respond = (url) => (url.includes('//old') ? { kind: 'no-response', reason: 'refused' } : photo(url))
-    const many = range(6).map((product) =>
-      withImages(`p${product}`, ...range(200).map((index) => old(`${product}-${index}`))),
-    )
-    await importChanges(cluster, ...many, withImages('hat', 'https://other.example/1.jpg'))
-    await cluster.waitFor('the other host is served', () => sources(first(cluster), 'hat').every(isCopy))
-    const status = await waitForStatus(cluster)
-    expect(status).toMatchObject({ copied: 1, failed: 1_200, failures: { length: 100 } })
-    expect(hosts.requests.length).toBeLessThanOrEqual(hostFailuresMax + 2)
-    const next = await cluster.run(first(cluster).api.remoteImages.status(status.next ?? ''))
-    expect(next.failures[0]).toMatchObject({ url: old('0-100'), attempts: 0 })
-    await cluster.run(first(cluster).api.remoteImages.copy('failures'))
-    await waitForStatus(cluster, ({ state, pending }) => state === 'copying' && pending === 1_200)
-  },
-)
+test('a dead host costs a few requests, delays no other host, and its images fail in the end', async () => {
+  const { cluster, hosts } = await start(1)
+  hosts.respond = (url) => (url.includes('//old') ? { kind: 'no-response', reason: 'refused' } : photo(url))
+  const many = range(6).map((product) =>
+    withImages(`p${product}`, ...range(200).map((index) => old(`${product}-${index}`))),
+  )
+  await importChanges(cluster, ...many, withImages('hat', 'https://other.example/1.jpg'))
+  await cluster.waitFor('the other host is served', () => sources(first(cluster), 'hat').every(isCopy))
+  const status = await waitForStatus(cluster)
+  expect(status).toMatchObject({ copied: 1, failed: 1_200, failures: { length: 100 } })
+  expect(hosts.requests.length).toBeLessThanOrEqual(hostFailuresMax + 2)
+  const next = await cluster.run(first(cluster).api.remoteImages.status(status.next ?? ''))
+  expect(next.failures[0]).toMatchObject({ url: old('0-100'), attempts: 0 })
+  await cluster.run(first(cluster).api.remoteImages.copy('failures'))
+  await waitForStatus(cluster, ({ state, pending }) => state === 'copying' && pending === 1_200)
+})
 
-test('an image that keeps failing is given up', { tags: 'scale' }, async () => {
+test('an image that keeps failing is given up', async () => {
   const { cluster, hosts } = await start(1)
   hosts.respond = () => httpStatus(500)
   await importChanges(cluster, withImages('hat', old(1)))

@@ -282,29 +282,25 @@ describe('saving', () => {
   })
 })
 
-test(
-  'a killed node loads only the products that changed since its cache was saved',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await startCluster({ nodes: 1 })
-    const [host] = cluster.up as [(typeof cluster.up)[number]]
-    for (let first = 0; first < cachedRowsMin; first += 200)
-      await cluster.changeCatalog(...Array.from({ length: 200 }, (_, at) => replace(`pin-${first + at}`)))
-    await cluster.poll('both files are saved', () => host.caches.files.size === 2)
-    await cluster.changeCatalog(replace('pin-1', { title: 'Needle' }), replace('needle'))
-    const restart = async () => {
-      host.kill()
-      host.start()
-      await cluster.run(Promise.resolve(host.api.search.preparingLists('needle')))
-      const { total } = host.api.search.products({ q: 'needle', sort: 'relevance', limit: 1 })
-      const { productColumns, textIndex } = host.parts.shop
-      return { total, usesColumns: productColumns.loadedRows < 10, usesIndex: textIndex.loadedRows < 10 }
-    }
-    expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: true })
-    host.caches.files.get('search-index')!.fill(1, 1_000, 1_010)
-    expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: false })
-  },
-)
+test('a killed node loads only the products that changed since its cache was saved', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [host] = cluster.up as [(typeof cluster.up)[number]]
+  for (let first = 0; first < cachedRowsMin; first += 200)
+    await cluster.changeCatalog(...Array.from({ length: 200 }, (_, at) => replace(`pin-${first + at}`)))
+  await cluster.poll('both files are saved', () => host.caches.files.size === 2)
+  await cluster.changeCatalog(replace('pin-1', { title: 'Needle' }), replace('needle'))
+  const restart = async () => {
+    host.kill()
+    host.start()
+    await cluster.run(Promise.resolve(host.api.search.preparingLists('needle')))
+    const { total } = host.api.search.products({ q: 'needle', sort: 'relevance', limit: 1 })
+    const { productColumns, textIndex } = host.parts.shop
+    return { total, usesColumns: productColumns.loadedRows < 10, usesIndex: textIndex.loadedRows < 10 }
+  }
+  expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: true })
+  host.caches.files.get('search-index')!.fill(1, 1_000, 1_010)
+  expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: false })
+})
 
 test('sourceHash names the code that the files depend on', () => {
   const root = new URL('../../../../', import.meta.url)

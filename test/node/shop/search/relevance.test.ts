@@ -51,15 +51,11 @@ test('a plural finds the compounds that end in its singular', async () => {
   expect(search('schijf')).toEqual([4])
 })
 
-test(
-  'precision and reciprocal rank on a real catalog stay above their floors',
-  { tags: 'scale' },
-  async () => {
-    const shop = loadRetailShop()
-    expect(shop.queries.filter(({ relevant }) => relevant.length === 0)).toEqual([])
-    const { count, precisionAt5, meanReciprocalRank } = await measureQuality(createSoukEngine(open), [shop])
-    expect(count).toBeGreaterThanOrEqual(150)
-    expect(precisionAt5).toBeGreaterThanOrEqual(0.96)
-    expect(meanReciprocalRank).toBeGreaterThanOrEqual(0.985)
-  },
-)
+test('precision and reciprocal rank on a real catalog stay above their floors', async () => {
+  const shop = loadRetailShop()
+  expect(shop.queries.filter(({ relevant }) => relevant.length === 0)).toEqual([])
+  const { count, precisionAt5, meanReciprocalRank } = await measureQuality(createSoukEngine(open), [shop])
+  expect(count).toBeGreaterThanOrEqual(150)
+  expect(precisionAt5).toBeGreaterThanOrEqual(0.96)
+  expect(meanReciprocalRank).toBeGreaterThanOrEqual(0.985)
+})

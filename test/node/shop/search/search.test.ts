@@ -175,7 +175,7 @@ test('every list equals the sorted and filtered stored products after any sequen
   )
 })
 
-test('a large catalog is loaded in steps, including changes made between steps', { tags: 'scale' }, () => {
+test('a large catalog is loaded in steps, including changes made between steps', () => {
   const stores = memoryStores()
   const { shop } = stores
   const count = 11_000

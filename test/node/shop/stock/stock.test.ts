@@ -147,32 +147,28 @@ test('cancellation, expiry and a credit with restock give units back, once', asy
   expect(await countLamps(cluster)).toBe(2)
 })
 
-test(
-  'returning and new non-voters, and a restored shop, know what is sold out',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(4, { eligible: 3 })
-    const away = cluster.hosts[3]!
-    away.kill()
-    // One entry sells out more variants than any order has.
-    const variants = Array.from({ length: 2_048 }, (_, at) => variant(`V${at}`))
-    const product = { change: replace('many', { variants }), stock: variants.map(() => ({ quantity: 0 })) }
-    const options = { by: 'test', importId: 1, copiesImages: false, ownVersion: 0 }
-    await cluster.run(cluster.primary!.api.stock.import([product], 'many' as CommandId, options))
-    await setLamps(cluster, -2)
-    await cluster.bringBack(away)
-    await cluster.join()
-    const restored = await restoredCluster(await cluster.run(takeBackup(away)))
-    for (const shop of [cluster, restored]) {
-      const isKnown = ({ api }: Host) =>
-        api.stock.isSoldOut(lamp) && variants.every(({ id }) => api.stock.isSoldOut(id))
-      await shop.poll('all know', () => shop.up.every(isKnown))
-      expect(await countLamps(shop)).toBe(-2)
-    }
-    await setLamps(restored, 1)
-    expect(await isEverywhere(restored, false)).toBe(true)
-  },
-)
+test('returning and new non-voters, and a restored shop, know what is sold out', async () => {
+  const cluster = await stockedCluster(4, { eligible: 3 })
+  const away = cluster.hosts[3]!
+  away.kill()
+  // One entry sells out more variants than any order has.
+  const variants = Array.from({ length: 2_048 }, (_, at) => variant(`V${at}`))
+  const product = { change: replace('many', { variants }), stock: variants.map(() => ({ quantity: 0 })) }
+  const options = { by: 'test', importId: 1, copiesImages: false, ownVersion: 0 }
+  await cluster.run(cluster.primary!.api.stock.import([product], 'many' as CommandId, options))
+  await setLamps(cluster, -2)
+  await cluster.bringBack(away)
+  await cluster.join()
+  const restored = await restoredCluster(await cluster.run(takeBackup(away)))
+  for (const shop of [cluster, restored]) {
+    const isKnown = ({ api }: Host) =>
+      api.stock.isSoldOut(lamp) && variants.every(({ id }) => api.stock.isSoldOut(id))
+    await shop.poll('all know', () => shop.up.every(isKnown))
+    expect(await countLamps(shop)).toBe(-2)
+  }
+  await setLamps(restored, 1)
+  expect(await isEverywhere(restored, false)).toBe(true)
+})
 
 test('a retried import does not undo an order, even if it forms other batches', async () => {
   const customer = await newCustomer()

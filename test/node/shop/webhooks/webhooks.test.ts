@@ -1,5 +1,3 @@
-// @module-tag quick
-
 /** Webhooks receive every event, in order per subject, across failovers and receiver failures. */
 
 import { Webhook } from 'standardwebhooks'
@@ -100,33 +98,29 @@ test('a rejected event blocks only later events of the same order', async () => 
   expect(statuses(receiver)).toContainEqual([bad, 'shipped'])
 })
 
-test(
-  'a new primary resumes, and redelivers only events since the last checkpoint',
-  { tags: 'scale' },
-  async () => {
-    const shop = await shopWithWebhook(['order'], 3)
-    const { cluster, receiver } = shop
-    const placed: OrderId[] = []
-    for (let turn = 0; turn < 3; turn += 1) {
-      for (const part of ['a', 'b', 'c']) placed.push(await order(shop, `${turn}${part}`))
-      await cluster.waitFor('they arrive', () => receiver.received.size === placed.length)
-      await cluster.runFor(2_000)
-      const sent = receiver.requests.length
-      expect(sent).toBe(placed.length)
-      const dead = cluster.primary as Host
-      dead.kill()
-      await cluster.waitFor('there is another primary', () => cluster.primary !== null)
-      await cluster.runFor(5_000)
-      // Everything was checkpointed, so nothing is redelivered.
-      expect(receiver.requests.length).toBe(sent)
-      placed.push(await order(shop, `${turn} at the next one`))
-      await cluster.waitFor('it arrives', () => receiver.received.size === placed.length)
-      await cluster.bringBack(dead)
-      await cluster.waitForVoters()
-    }
-    expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
-  },
-)
+test('a new primary resumes, and redelivers only events since the last checkpoint', async () => {
+  const shop = await shopWithWebhook(['order'], 3)
+  const { cluster, receiver } = shop
+  const placed: OrderId[] = []
+  for (let turn = 0; turn < 3; turn += 1) {
+    for (const part of ['a', 'b', 'c']) placed.push(await order(shop, `${turn}${part}`))
+    await cluster.waitFor('they arrive', () => receiver.received.size === placed.length)
+    await cluster.runFor(2_000)
+    const sent = receiver.requests.length
+    expect(sent).toBe(placed.length)
+    const dead = cluster.primary as Host
+    dead.kill()
+    await cluster.waitFor('there is another primary', () => cluster.primary !== null)
+    await cluster.runFor(5_000)
+    // Everything was checkpointed, so nothing is redelivered.
+    expect(receiver.requests.length).toBe(sent)
+    placed.push(await order(shop, `${turn} at the next one`))
+    await cluster.waitFor('it arrives', () => receiver.received.size === placed.length)
+    await cluster.bringBack(dead)
+    await cluster.waitForVoters()
+  }
+  expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
+})
 
 test('an idle shop writes no checkpoints to the log', async () => {
   const shop = await shopWithWebhook()
@@ -139,29 +133,25 @@ test('an idle shop writes no checkpoints to the log', async () => {
   expect(parts.raftDriver.appliedIndex - before).toBeLessThan(5)
 })
 
-test(
-  'a dead receiver is retried with backoff, delays no other webhook, and gets every event after recovery',
-  { tags: 'scale' },
-  async () => {
-    const shop = await shopWithWebhook()
-    const { cluster, receiver } = shop
-    const other = new WebhookReceiver(cluster, cluster.random.fork('other'), 'https://other.test/')
-    await save(cluster, 'other', { url: other.url, events: ['order'] })
-    receiver.isDead = true
-    const placed: OrderId[] = []
-    for (let index = 0; index < 30; index += 1) placed.push(await order(shop, `${index}`))
-    await cluster.waitFor('the other has all', () => other.received.size === placed.length)
-    await cluster.fastForward(900_000)
-    expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
-    const { metrics } = (cluster.up[0] as Host).parts
-    // Each event has its first attempt.
-    expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(placed.length + 20)
-    receiver.isDead = false
-    // The backoff is capped at five minutes.
-    expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)
-    expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
-  },
-)
+test('a dead receiver is retried with backoff, delays no other webhook, and gets every event after recovery', async () => {
+  const shop = await shopWithWebhook()
+  const { cluster, receiver } = shop
+  const other = new WebhookReceiver(cluster, cluster.random.fork('other'), 'https://other.test/')
+  await save(cluster, 'other', { url: other.url, events: ['order'] })
+  receiver.isDead = true
+  const placed: OrderId[] = []
+  for (let index = 0; index < 30; index += 1) placed.push(await order(shop, `${index}`))
+  await cluster.waitFor('the other has all', () => other.received.size === placed.length)
+  await cluster.fastForward(900_000)
+  expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
+  const { metrics } = (cluster.up[0] as Host).parts
+  // Each event has its first attempt.
+  expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(placed.length + 20)
+  receiver.isDead = false
+  // The backoff is capped at five minutes.
+  expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)
+  expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
+})
 
 test('a webhook failing for three days is disabled, and resumes from its cursor when enabled', async () => {
   const shop = await shopWithWebhook()

@@ -1,5 +1,3 @@
-// @module-tag scale
-
 import { DomUtils, parseDocument } from 'htmlparser2'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
@@ -45,7 +43,8 @@ test.for(Object.entries(redContents).filter(hasStyleSheet))('%s keeps its color'
   expect(await isRed(await toPixelFile(toSvgLogo(toSvg('', content))))).toBe(true)
 })
 
-// Each drawing starts a process, so the shapes that can't affect each other are stripes of one logo.
+// Draw all these shapes side by side in one logo, because each drawing starts a process. A shape with a
+// style sheet needs a logo of its own, because the style sheet would also color the other shapes.
 test('shapes without a style sheet keep their colors', async () => {
   const shapes = Object.entries(redContents).filter((entry) => !hasStyleSheet(entry))
   const stripes = shapes.map(
@@ -62,7 +61,10 @@ test('shapes without a style sheet keep their colors', async () => {
 })
 
 const browserOnly = Object.entries(await createBrowserOnlyContents())
-/** Only the drawing process has the renderer and the font that find these parts. */
+/**
+ * Returns whether detecting an unsupported part of a logo needs the renderer or the font. Only the process
+ * that draws logos loads those.
+ */
 const needsProcess = ([part]: [string, string]): boolean => ['oklch', 'color-mix', '窯'].includes(part)
 
 test.for(browserOnly.filter(needsProcess))('%s is refused by name', async ([part, content]) => {

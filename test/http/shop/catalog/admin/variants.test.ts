@@ -111,7 +111,7 @@ const anyProduct = fc
     })
   })
 
-test('saving an untouched form changes nothing, also after a step', { tags: 'scale' }, async () => {
+test('saving an untouched form changes nothing, also after a step', async () => {
   const { put, open, read } = await setUp()
   await fc.assert(
     fc.asyncProperty(anyProduct, fc.boolean(), async (fields, hasStep) => {

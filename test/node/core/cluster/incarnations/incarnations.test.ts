@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** A stale data directory is kept out of the cluster, and no acknowledged write is lost. */
 
 import { expect, test } from 'vitest'

@@ -42,7 +42,7 @@ function injectFault(cluster: SimulatedCluster): void {
   if (random.chance(0.3)) network.heal()
 }
 
-test('three nodes create one cluster despite crashes and partitions', { tags: 'scale' }, async () => {
+test('three nodes create one cluster despite crashes and partitions', async () => {
   for (let seed = 1; seed <= runs; seed += 1) {
     const cluster = newCluster({ seed })
     try {

@@ -1,44 +1,22 @@
 /** A slow host steps back and returns, and never makes things worse (P31). */
 
 import { expect, test } from 'vitest'
-import type { Handle } from '../../../../../node/util/ids.ts'
 import {
   changeCatalog,
   stockedCluster,
   type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
 import { seed } from '../../../../harness/settings.ts'
-import { checkSlowHost } from '../../../../sim/checkers/slow-host.ts'
-import { degradeLinks, slowHostKinds, slowHosts } from '../../../../sim/faults/slow-hosts.ts'
+import { degradeLinks, slowHosts } from '../../../../sim/faults/slow-hosts.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
+import { startWithPrimary } from './cluster.ts'
 
-/** Starts a cluster whose primary is n1. */
-async function start(nodes = 3) {
-  const cluster = await stockedCluster(nodes, { seed })
-  const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
-  await cluster.makePrimary(n1)
-  await cluster.runFor(3_000)
-  return { cluster, n1, n2, n3 }
-}
+const start = (nodes = 3) => startWithPrimary(seed, nodes)
 
 const listSlow = ({ up }: SimulatedCluster): string[] =>
   up.filter(({ parts }) => parts.draining.ownReason() === 'slow').map(({ name }) => name)
 const listUnready = ({ up }: SimulatedCluster): string[] =>
   up.filter(({ api }) => !api.cluster.ready().ready).map(({ name }) => name)
-
-test.for(slowHostKinds.flatMap((kind) => ['n1', 'n2'].map((name) => [kind, name] as const)))(
-  'shoppers do not wait with %s at %s',
-  async ([kind, name]) => {
-    const { cluster, n1 } = await start()
-    await checkSlowHost(
-      cluster,
-      cluster.host(name),
-      kind,
-      n1.api.catalog.product('lamp' as Handle)!.variants[0]!.id,
-    )
-    expect(cluster.violations).toEqual([])
-  },
-)
 
 test('a primary that always waits for its disk transfers its role in one election', async () => {
   const { cluster, n1, n2 } = await start()

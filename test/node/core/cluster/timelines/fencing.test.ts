@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** After a takeover, returning members of the old cluster are fenced, so only one shop runs. */
 
 import { expect, test } from 'vitest'

@@ -20,7 +20,7 @@ async function restoreBeside(cluster: SimulatedCluster, keys: readonly string[])
   return host
 }
 
-test('two restores of one backup see each other, until one of them stops', { tags: 'scale' }, async () => {
+test('two restores of one backup see each other, until one of them stops', async () => {
   const original = await stockedCluster(1)
   const file = await original.run(takeBackup(original.host('n1')))
   const cluster = await restoredCluster(file)
@@ -58,17 +58,13 @@ test('two survivors that were recovered separately see each other', async () => 
   expect(await cluster.until(() => survivors.every(seesSibling))).toBe(true)
 })
 
-test(
-  'a former member that is fenced after a recovery is not reported as a sibling',
-  { tags: 'scale' },
-  async () => {
-    const cluster = await stockedCluster(3)
-    const [survivor, former] = cluster.hosts as [Host, Host]
-    for (const host of cluster.hosts) host.kill()
-    await recoverHost(cluster, survivor)
-    survivor.start()
-    former.start()
-    expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
-    expect(former.isUp).toBe(false)
-  },
-)
+test('a former member that is fenced after a recovery is not reported as a sibling', async () => {
+  const cluster = await stockedCluster(3)
+  const [survivor, former] = cluster.hosts as [Host, Host]
+  for (const host of cluster.hosts) host.kill()
+  await recoverHost(cluster, survivor)
+  survivor.start()
+  former.start()
+  expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
+  expect(former.isUp).toBe(false)
+})

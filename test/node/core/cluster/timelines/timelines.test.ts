@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /**
  * Every restore and recovery uses number ranges of its own, and cursors from other timelines are recognized.
  */

@@ -77,7 +77,7 @@ test.for([
   expect([victim, primary, other].map(countDivergences)).toEqual([1, 0, 0])
 })
 
-test('a later pass finds damage at the primary while orders are placed', { tags: 'scale' }, async () => {
+test('a later pass finds damage at the primary while orders are placed', async () => {
   const { cluster, customer, primary, others } = await openShop()
   await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
   const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
@@ -96,26 +96,22 @@ test('a later pass finds damage at the primary while orders are placed', { tags:
   expect(others.map(countDivergences)).toEqual([0, 0])
 })
 
-test(
-  'a damaged primary does not pass its damage on to a voter that is being repaired',
-  { tags: 'scale' },
-  async () => {
-    const { cluster, primary, others } = await openShop()
-    const [victim, healthy] = others
-    const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
-    const intact = readBoth(healthy)
-    await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
-    damage(primary, wrongTotal)
-    damage(victim, wrongHash)
-    // The victim's next pass comes long before the primary's.
-    victim.kill()
-    victim.start()
-    await cluster.waitFor('the victim halts', () => isHalted(victim))
-    await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
-    expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
-    expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
-  },
-)
+test('a damaged primary does not pass its damage on to a voter that is being repaired', async () => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, healthy] = others
+  const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
+  const intact = readBoth(healthy)
+  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+  damage(primary, wrongTotal)
+  damage(victim, wrongHash)
+  // The victim's next pass comes long before the primary's.
+  victim.kill()
+  victim.start()
+  await cluster.waitFor('the victim halts', () => isHalted(victim))
+  await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
+  expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
+  expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
+})
 
 test('without a majority no node is repaired, and an error is logged', async () => {
   const { cluster, primary, others } = await openShop()
@@ -144,7 +140,7 @@ test('a non-voter with a wrong price installs a catalog snapshot', async () => {
   expect(victim.stores.shop.variants.get(variantId('LAMP'))?.price).toBe(1_000)
 })
 
-test('rows that keep changing back and forth cause no false positive', { tags: 'scale' }, async () => {
+test('rows that keep changing back and forth cause no false positive', async () => {
   const { cluster, primary } = await openShop(4, { eligible: 3 })
   for (let count = 0; cluster.hosts.some((host) => countPasses(host) === 0); count += 1) {
     const change = merge('lamp', { variants: [variant('LAMP', 1_000 + (count % 2))] })

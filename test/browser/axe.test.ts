@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /**
  * Accessibility checks with axe on every storefront and admin page, in light and dark mode. Console errors
  * also fail the test.
@@ -8,7 +10,7 @@ import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
 import { publishTheme } from '../http/shop/theme/client.ts'
-import { findings } from './axe.ts'
+import { findingsInBothModes } from './axe.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
@@ -136,8 +138,17 @@ describe('axe and the browser console', needs(chromium), () => {
     return pathname + search
   }
 
-  test.each(['light', 'dark'] as const)('report no violations or errors in %s mode', async (colorScheme) => {
-    const { page } = await shop.visit({ colorScheme, viewport: { width: 1280, height: 900 } })
+  test('report a text that is unreadable only in dark mode', async () => {
+    const { page } = await shop.visit()
+    await page.goto('/login')
+    await page.evaluate(`document.querySelector('h1').style.color = 'black'`)
+    expect(await findingsInBothModes(page)).toEqual([
+      expect.stringMatching(/^in dark mode, color-contrast: <h1/),
+    ])
+  })
+
+  test('report no violations or errors on any page', async () => {
+    const { page } = await shop.visit({ viewport: { width: 1280, height: 900 } })
     const wrong: string[] = []
     page.on('pageerror', ({ message }) => wrong.push(`${page.url()}: ${message}`))
     page.on('console', (message) => {
@@ -149,7 +160,7 @@ describe('axe and the browser console', needs(chromium), () => {
     const look = async (paths: readonly string[]): Promise<void> => {
       for (const path of paths) {
         await page.goto(path)
-        wrong.push(...(await findings(page)).map((finding) => `${path}: ${finding}`))
+        wrong.push(...(await findingsInBothModes(page)).map((finding) => `${path}: ${finding}`))
       }
     }
     // Stub external images.
@@ -162,17 +173,17 @@ describe('axe and the browser console', needs(chromium), () => {
     for (const next of ['confirm', 'download']) {
       await page.click('.withdrawal button')
       await page.waitForSelector(`[value=${next}]`)
-      wrong.push(...(await findings(page)))
+      wrong.push(...(await findingsInBothModes(page)))
     }
     await page.goto('/register')
-    await page.fill('input[name=email]', `${colorScheme}@example.org`)
+    await page.fill('input[name=email]', 'member@example.org')
     await page.fill('input[name=password]', 'correct horse')
     await page.click('main form button')
     await page.waitForURL(`${shop.url}/`)
     await page.goto('/forgot')
     await page.click('main form button')
     await page.waitForSelector('main strong')
-    wrong.push(...(await findings(page)))
+    wrong.push(...(await findingsInBothModes(page)))
     await look([await passwordPage()])
     await page.goto('/products/lamp')
     await page.click('#add')
@@ -197,7 +208,7 @@ describe('axe and the browser console', needs(chromium), () => {
     await page.keyboard.press('Enter')
     await page.click('main [name=add]')
     await page.waitForSelector('[name=confirm]')
-    wrong.push(...(await findings(page)))
+    wrong.push(...(await findingsInBothModes(page)))
     await page.goto(`/admin${order}`)
     await page.click('form[action$="/invoice"] button')
     await page.waitForSelector('.invoice')

@@ -4,27 +4,19 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
-import { fetchStatus, waitForPrimary } from './cluster-state.ts'
+import { fetchStatus } from './cluster-state.ts'
 
 const gaveUpWaiting = 'serving users without contact to some running members'
 
-/**
- * Restarts n3 while n2 hangs, and returns once n3 has reached n1. n3 then waits for n2 for five seconds. The
- * result is the length of n3's log before the start.
- */
-async function startBesideHungMember(cluster: TestCluster): Promise<number> {
+/** Restarts n3 while n2 hangs, and returns once n3 has reached n1. It then waits for n2 for five seconds. */
+async function startBesideHungMember(cluster: TestCluster): Promise<void> {
   const isAlive = async (): Promise<boolean> =>
     (await fetchStatus(cluster, 'n1')).members.some(({ node, alive }) => node === 'n3' && alive)
-  // An earlier call has left n2 paused.
-  await cluster.restart('n2')
   await cluster.crash('n3')
-  await waitForPrimary(cluster, ['n1', 'n2'], 'n3')
   await until('n1 knows that n3 is dead', async () => !(await isAlive()))
   await cluster.pause('n2')
-  const logged = cluster.log('n3').length
   await cluster.launch('n3')
   await until('n3 has reached n1', isAlive)
-  return logged
 }
 
 /** Returns the first response to `path` at n3, which refuses connections until then. */
@@ -32,22 +24,29 @@ function fetchOnceOpen(cluster: TestCluster, path: string): Promise<Response> {
   return until('n3 accepts connections', () => fetch(cluster.url('n3', path)).catch(() => null))
 }
 
-test('a starting node stops gracefully, and opens its port only to serve or report a failure', async () => {
+test('a starting node refuses connections for as long as it would hold requests', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
-    await cluster.stop('n3')
-    expect(cluster.log('n3')).toContain('"msg":"stopped"')
-
-    // The node refuses connections for as long as it would hold requests.
-    const logged = await startBesideHungMember(cluster)
     const readiness = await (await fetchOnceOpen(cluster, '/readyz')).text()
     expect(readiness).not.toContain('is connecting to the other members')
-    await until('n3 says why it waited', () => cluster.log('n3').includes(gaveUpWaiting, logged))
+    await until('n3 says why it waited', () => cluster.log('n3').includes(gaveUpWaiting))
+  })
+})
 
+test('a starting node whose files are deleted opens its port, and says so there', async () => {
+  await withCluster({ nodes: 3 }, async (cluster) => {
     await startBesideHungMember(cluster)
     rmSync(join(cluster.directory, 'n3', 'local.db'))
     await until('n3 is fenced', () => cluster.log('n3').includes('it acknowledges nothing more'))
     expect(await (await fetchOnceOpen(cluster, '/readyz')).text()).toContain('storage-failed')
+  })
+})
+
+test('a starting node stops gracefully', async () => {
+  await withCluster({ nodes: 3 }, async (cluster) => {
+    await startBesideHungMember(cluster)
+    await cluster.command('stop', 'n3')
+    expect(cluster.log('n3')).toContain('"msg":"stopped"')
   })
 })
 

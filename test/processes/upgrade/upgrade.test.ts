@@ -1,4 +1,5 @@
 // @module-tag sources
+// @module-tag slow
 
 /**
  * A rolling upgrade to a release with a new column, a rollback, the switch, and a restore across it, all
@@ -20,14 +21,11 @@ import { WebClient } from '../../fixtures/web-client.ts'
 import { compatibleRelease, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
-import { cases } from '../../harness/settings.ts'
 import { root } from '../../repository/sources.ts'
 import { BusyShopper, shopWhile } from '../busy-shopper.ts'
 import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from '../cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-/** The nodes that go back to the old release. In a soak, they are a majority. */
-const rolledBack = nodes.slice(0, cases(2, 1))
 const entry = 'test/processes/upgrade/release.ts'
 
 async function callModule(socketPath: string, path: string): Promise<unknown> {
@@ -67,7 +65,7 @@ test(
       await addSampleProducts(cluster, nodes)
       cluster.env['TEST_LEVEL'] = String((await fetchStatus(cluster)).upgrade.featureLevel)
       const apps = nodes.map((node) => new WebClient(cluster.address(node)))
-      const options = { isStrict: true, pauseMs: cases(40, 120) }
+      const options = { isStrict: true, pauseMs: 120 }
       const shoppers = Array.from(
         { length: 4 },
         (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
@@ -116,7 +114,7 @@ test(
           'conflict: memos.pin is not available until the upgrade is finalized',
         )
 
-        for (const node of rolledBack.toReversed()) await move(node, 1)
+        for (const node of ['n2', 'n1']) await move(node, 1)
         await waitForState('rolling')
         install(2)
         expect(await souk(cluster, 'upgrade', 'finalize')).toMatchObject({
@@ -124,7 +122,7 @@ test(
           stderr: expect.stringContaining('upgrade or remove'),
         })
 
-        for (const node of rolledBack) await move(node, 2)
+        for (const node of ['n1', 'n2']) await move(node, 2)
         await waitForState('pending')
         const [finalized] = await Promise.all([souk(cluster, 'upgrade', 'finalize'), order().then(order)])
         expect(finalized).toMatchObject({ code: 0 })

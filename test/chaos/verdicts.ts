@@ -49,7 +49,7 @@ function judgeSafety({ violations, faults, sales, latency, shortfalls }: Finding
     }
   if (shortfalls.length > 0)
     return { result: 'inconclusive', reason: 'The run tested too little.', details: shortfalls }
-  return { result: 'passed', reason: 'Orders, carts, stock, payments and invoices all add up.', details }
+  return { result: 'passed', reason: 'Orders, carts, stock and payments all add up.', details }
 }
 
 function judgeLatency({ violations, faults, latency, hadPriority, shortfalls }: Findings): Verdict {

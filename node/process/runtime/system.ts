@@ -244,6 +244,12 @@ function standardOutput(reportDropped: (count: number) => void): DestinationStre
 }
 
 /**
+ * The stream of all loggers that write to stdout. They share one stream, because each stream keeps a
+ * descriptor and an exit listener for the life of the process. The first logger reports the dropped lines.
+ */
+let sharedOutput: DestinationStream | undefined
+
+/**
  * Returns a logger that writes JSON lines to `to`, or to stdout without waiting for its reader. The fields of
  * `base` are added to every line.
  */
@@ -257,9 +263,9 @@ export function systemLogger(options: { level: LogLevel; base: object; to?: Dest
       redact: { paths: redactedFields.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     },
     options.to ??
-      standardOutput((count) =>
+      (sharedOutput ??= standardOutput((count) =>
         logger.warn({ count }, 'log lines were dropped, because stdout was not writable'),
-      ),
+      )),
   )
   let errorCount = 0
   return {

@@ -125,3 +125,10 @@ describe('clock, randomness and logger', () => {
     expect(lines).toHaveLength(2)
   })
 })
+
+test('a second logger to stdout adds no exit listener', () => {
+  systemLogger({ level: 'error', base: {} })
+  const listeners = process.listenerCount('exit')
+  systemLogger({ level: 'error', base: {} })
+  expect(process.listenerCount('exit')).toBe(listeners)
+})

@@ -14,7 +14,7 @@ import type { Changes, Host } from './host.ts'
 import { Preflight, findDomain, withPortOf } from './preflight.ts'
 import {
   activate,
-  fetchOwnStatus,
+  fetchStatusAfterStart,
   isOutdated,
   servesHttps,
   waitForCertificate,
@@ -151,7 +151,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     ...given,
   }
   const running = machine.readRunningSettings() ?? settings
-  const view = await fetchOwnStatus(host)
+  const view = await fetchStatusAfterStart(host)
   await check(host, changes, options, view?.isCopy ?? null)
   const undo = host.read(Object.keys(changes))
   const restore = host.snapshot()

@@ -46,6 +46,22 @@ export async function fetchOwnStatus({ machine, settings }: Host): Promise<Clust
 }
 
 /**
+ * Like {@link fetchOwnStatus}, but gives a node that has just started time to find a primary. A node responds
+ * before its first election has ended, and its status then looks like that of a shop without a quorum.
+ */
+export async function fetchStatusAfterStart(host: Host): Promise<ClusterView | null> {
+  let view = await fetchOwnStatus(host)
+  if (view?.condition.state !== 'waiting') return view
+  const hasStoppedWaiting = async (): Promise<boolean> => {
+    view = await fetchOwnStatus(host)
+    return view?.condition.state !== 'waiting'
+  }
+  const uptimeMs = Date.now() - host.machine.readStartMs()
+  await waitUntil(hasStoppedWaiting, startTimeoutMs - uptimeMs, slowPollIntervalMs)
+  return view
+}
+
+/**
  * Waits until the node takes orders, and by default until it has all data.
  * @throws CliError
  */

@@ -42,8 +42,6 @@ test('configure waits for a node that is starting, so that it can go back', requ
   await a.init()
   a.machine.fatalVariable = 'SOUK_ZONE'
   await a.machine.restart()
-  // The node may respond just before it has elected itself. Then only the restart notices a failed start.
-  a.machine.reportsFailedRestart = true
   await expect(a.configure({ SOUK_ZONE: 'north' }, { local: true })).rejects.toThrow(
     'previous settings again',
   )

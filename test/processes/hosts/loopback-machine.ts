@@ -4,7 +4,6 @@ import { mkdirSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
-import { CliError } from '../../../cli/errors.ts'
 import { Host } from '../../../cli/host/host.ts'
 import type { Machine } from '../../../cli/host/machine.ts'
 import { receiveChange } from '../../../cli/host/receive.ts'
@@ -29,8 +28,6 @@ export class LoopbackMachine implements Machine {
   starts = 0
   /** The node exits at its start if it has this variable. */
   fatalVariable = ''
-  /** Whether `restart` throws if the node exits at its start, as on a real host. */
-  reportsFailedRestart = false
   /** Stands in for souk-configure.socket. */
   readonly #receiver = createServer((socket) => void receiveChange(socket, this.configureSocket, () => this))
   #startMs = 0
@@ -94,10 +91,6 @@ export class LoopbackMachine implements Machine {
   async restart(): Promise<void> {
     await this.control('stop')
     this.#start()
-    const { child, settings } = this.#node!
-    if (!this.reportsFailedRestart || !(this.fatalVariable in settings)) return
-    await once(child, 'exit')
-    throw new CliError('the node did not come back')
   }
 
   report(line: string): void {

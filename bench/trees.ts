@@ -32,8 +32,9 @@ function install(commit: string): string {
   const directory = join(root, '.bench', commit)
   if (existsSync(directory)) return directory
   console.error(`installing ${commit} in .bench/`)
-  // The directory gets its name last, so that an interrupted installation is never used.
-  const partial = `${directory}.partial`
+  // The directory gets its name last, so that an interrupted installation is never used. Each process
+  // has its own partial directory, because two test files can install the same release at once.
+  const partial = `${directory}.partial-${process.pid}`
   rmSync(partial, { recursive: true, force: true })
   mkdirSync(partial, { recursive: true })
   const archive = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: archiveBytesMax })
@@ -41,7 +42,13 @@ function install(commit: string): string {
   execFileSync('npm', ['ci', '--prefer-offline', '--loglevel=error'], { cwd: partial })
   // Older commits install a Node.js of their own, and prefer it to the one that runs the other side.
   for (const path of globSync(join(partial, 'node_modules/node-*64'))) rmSync(path, { recursive: true })
-  renameSync(partial, directory)
+  try {
+    renameSync(partial, directory)
+  } catch (error) {
+    if (!existsSync(directory)) throw error
+    // Another process has finished first.
+    rmSync(partial, { recursive: true })
+  }
   return directory
 }
 

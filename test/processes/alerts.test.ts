@@ -1,3 +1,5 @@
+// @module-tag slow
+
 /**
  * An operator is told of a dead host and a damaged backup: by e-mail, a probe, a heartbeat and exit codes.
  */
@@ -10,6 +12,7 @@ import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { TestSmtpServer } from '../fixtures/smtp-server.ts'
 import { souk } from '../fixtures/souk.ts'
 import { temporaryDirectory } from '../fixtures/stores.ts'
+import { fetchStatus } from './cluster-state.ts'
 
 const patienceMs = 60_000
 
@@ -60,6 +63,9 @@ test('the owner is told of a lost quorum, of its end, and of a damaged backup', 
     expect(await run('alerts', 'status')).toMatchObject({ code: 0 })
     await expect.poll(() => probe('/statusz')).toBe(200)
 
+    // Wait until the backup has the new settings. Nothing is copied without a primary, so a change that is
+    // still waiting would cause one more e-mail, which says that the backup is behind.
+    await until('the backup is current', async () => (await fetchStatus(cluster, 'n3')).backup?.lagMs === 0)
     await cluster.crash('n1')
     await cluster.crash('n2')
     const alert = await waitForMail(/^Subject: .* Alert: Orders are waiting/m)

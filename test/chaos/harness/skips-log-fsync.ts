@@ -4,7 +4,21 @@
  */
 
 import { LogStore } from '../../../node/core/log/store.ts'
+import { staple } from '../workload/buyers.ts'
 
-LogStore.prototype.flushed = () => Promise.resolve()
+// Stop syncing at the first order of the buyers, which comes just before the blackout. A node that had never
+// synced would also forget who the voters are. The cluster would then often not form again, and the run could
+// not count the lost orders.
+const persist = Reflect.get(LogStore.prototype, 'persist')
+LogStore.prototype.persist = function (write, ...rest) {
+  if (write.append.some(({ data }) => data.includes('"order:') && data.includes(staple.sku)))
+    this.flushed = () => Promise.resolve()
+  return persist.call(this, write, ...rest)
+}
+
+// Run without a backup, for the same reason. If the backup happened to get some of the lost entries, the
+// restarted shop would go on hold.
+for (const flag of ['--backup-to', '--backup-every'])
+  if (process.argv.includes(flag)) process.argv.splice(process.argv.indexOf(flag), 2)
 
 await import('../../../cli/main.ts')

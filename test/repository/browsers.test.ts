@@ -1,5 +1,3 @@
-// @module-tag gate
-
 // MDN's data takes much memory, which the other files of a shared process would keep.
 // @module-tag isolated
 

@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** Tests that the Dockerfile, Compose file, Kubernetes manifests and systemd unit match the program. */
 
 import { spawnSync } from 'node:child_process'

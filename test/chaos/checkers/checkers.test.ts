@@ -98,7 +98,7 @@ test('an empty run has no violations, but still does not pass', () => {
     'no catalog read succeeded',
     'no cart change succeeded',
     'no order succeeded',
-    'no order took stock',
+    'no tracked unit is sold at the end',
   ])
 })
 

@@ -1,8 +1,9 @@
 import { duration } from '../../node/process/flags/flag-values.ts'
+import { refuseRemovedFlags } from '../../node/process/flags/removed-flags.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
-import { readDataDirectory } from '../host/settings-file.ts'
+import { readDataDirectory, readStoredSettings } from '../host/settings-file.ts'
 import { restartNode } from '../restart.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
@@ -24,11 +25,15 @@ export const command = defineCommand({
       fallback: '2m',
     },
     yes: { help: 'restart now, even if that interrupts the shop', typed: true },
-    check: { help: 'only check that this release reads this host’s data directory', typed: true },
+    check: {
+      help: 'only check that this release can use this host’s settings and data directory',
+      typed: true,
+    },
   },
   async run({ flags }) {
     if (flags.check) {
       const { findDirectoryRefusal } = await import('../../node/offline.ts')
+      refuseRemovedFlags(readStoredSettings())
       const directory = readDataDirectory()
       const refusal = findDirectoryRefusal(directory)
       if (refusal !== null) throw new CliError(`${directory}: ${refusal}`)

@@ -59,10 +59,14 @@ export function toLocalUrl({ SOUK_ADMIN_HTTP, SOUK_HTTP }: Variables): string {
   return deriveNodeUrl(SOUK_ADMIN_HTTP || SOUK_HTTP || '[::]:8080', '127.0.0.1:0')
 }
 
-/** Returns the service's data directory. Only root can read the settings. */
+/** Returns the variables of the service's settings file, which only root can read. */
+export function readStoredSettings(): Variables {
+  return parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))
+}
+
+/** Returns the service's data directory. */
 export function readDataDirectory(): string {
-  const settings = parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))
-  return settings['SOUK_DATA'] ?? defaultDataDirectory
+  return readStoredSettings()['SOUK_DATA'] ?? defaultDataDirectory
 }
 
 /**

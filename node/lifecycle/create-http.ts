@@ -9,7 +9,7 @@ import type { ProcessContext } from './context.ts'
 export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp {
   const { flags, keyring, logger, version, passwordLinks, extensions } = context
   const { adminToken, theme } = context.reloadable.files
-  const { publicUrl, paymentUrl, trustedProxies, shoppersPerAddress, corsOrigins } = flags
+  const { publicUrl, trustedProxies, shoppersPerAddress, corsOrigins } = flags
   const httpApp = createHttp({
     node: node.api,
     signer: keyring,
@@ -22,7 +22,6 @@ export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp 
     adminUrl: flags.adminUrl,
     hasAdminPort: flags.adminHttp !== null,
     passwordLinks,
-    paymentUrl,
     readRecoveryCode: () => readRecoveryCode(flags.recoveryFile),
     trustedProxies,
     shoppersPerAddress,

@@ -74,7 +74,6 @@ export function createNode(
     download: createDownloader({ toPrivate, sizeBytesMax: imageUploadSizeBytesMax }),
     resizeImage,
     gatewayPorts: createGatewayPorts(gateways, () => reloadable.files.gatewaySecrets, flags.publicUrl),
-    hasPaymentPage: flags.paymentUrl !== null,
     serializeEvent: (event, mayHaveLinks) =>
       featureParts.events.serialize(
         event,

@@ -4,6 +4,7 @@
 
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/flags/command-line.ts'
+import { refuseRemovedFlags } from '../../node/process/flags/removed-flags.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, type Options } from './options.ts'
@@ -14,6 +15,7 @@ import { up } from './up.ts'
 async function runCommand(options: Options): Promise<void> {
   const { command } = options
   const startsNodes = ['up', 'start', 'add', 'wipe'].includes(command.kind)
+  if (startsNodes) refuseRemovedFlags(process.env)
   if (startsNodes && !options.fresh) checkFormat(resolveDirectory(options.data))
   if ('node' in command) return runNodeCommand(options, command.kind, command.node)
   switch (command.kind) {

@@ -116,9 +116,9 @@ await step('All hosts go back from a setting with which one node does not start'
 })
 
 await step('A difference that was made by hand is named, and its remedy ends it', async () => {
-  await c.run('echo SOUK_PAYMENT_URL=https://pay.example | sudo tee -a /etc/souk/souk.env; sudo souk restart')
+  await c.run('echo SOUK_CORS_ORIGIN=https://app.example | sudo tee -a /etc/souk/souk.env; sudo souk restart')
   await until('the status names it', async () =>
-    /^c differs from a and b in --payment-url\.\n.*configure --sync[^]*\n1$/.test(
+    /^c differs from a and b in --cors-origin\.\n.*configure --sync[^]*\n1$/.test(
       await a.run('souk status || echo $?'),
     ),
   )

@@ -16,7 +16,7 @@ import { extraAddressesMax } from '../../node/ops/alerts/settings.ts'
 import { segmentsMax } from '../../node/ops/backup/bucket/backup-plan.ts'
 import { aliasesMax } from '../../node/ops/certificates/state.ts'
 import { eventsMax } from '../../node/ops/monitoring/event.ts'
-import type { FlagTable } from '../../node/process/flags/command-line.ts'
+import { listOfferedFlags, type FlagTable } from '../../node/process/flags/command-line.ts'
 import { nodeFlags } from '../../node/process/flags/flags.ts'
 import { collectionsMax } from '../../node/shop/collections/collection.ts'
 import { shippingRatesMax } from '../../node/shop/quotes/shipping.ts'
@@ -75,7 +75,7 @@ function renderFlags(): string {
         '[a few exceptions](../operating/troubles/settings-differ.md#what-may-differ). `--name`, ' +
         '`--capacity` and `--not-eligible` apply only when a node joins.',
     ),
-    formatFlags(Object.entries(nodeFlags)),
+    formatFlags(listOfferedFlags(nodeFlags)),
   ])
 }
 

@@ -73,13 +73,6 @@ export const origins = commaSeparated
   .pipe(z.array(url))
   .transform((urls) => urls.map((one) => new URL(one).origin))
 
-/** An HTTP(S) URL that may have a path and a query. */
-export const pageUrl = z
-  .string()
-  .regex(/^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'a URL such as https://pay.example/shop')
-  .refine(isReachable, 'an address that others can connect to')
-  .transform(toAsciiUrl)
-
 /** A comma-separated list of IP addresses and CIDR networks, for `--trusted-proxy`. */
 export const trustedProxies = commaSeparated.transform((networks, context) => {
   const list = new BlockList()

@@ -14,7 +14,6 @@ import {
   duration,
   hostPort,
   origins,
-  pageUrl,
   splitHostPort,
   trustedProxies,
   url,
@@ -22,6 +21,7 @@ import {
 } from './flag-values.ts'
 import { checkGatewayFlags, gatewayFlags } from './gateway-flags.ts'
 import { checkHttpsFlags, domainName, httpsFlags } from './https-flags.ts'
+import { removedFlags } from './removed-flags.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = ReturnType<typeof checkFlags>
@@ -92,12 +92,6 @@ export const nodeFlags = {
     optional: true,
   },
   ...httpsFlags,
-  'payment-url': {
-    value: 'URL',
-    help: 'payment page to which checkout redirects; requires --public-url for the return link',
-    schema: pageUrl,
-    optional: true,
-  },
   'smtp-url': {
     value: 'URL',
     help:
@@ -286,6 +280,7 @@ export const nodeFlags = {
     help: 'file that overrides --log-level; SIGHUP reloads it, the secret files and --theme',
     optional: true,
   },
+  ...removedFlags,
 } as const satisfies FlagTable
 
 type ParsedFlags = FlagValues<typeof nodeFlags>
@@ -312,8 +307,6 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     throw new UsageError('--election-timeout-max must not be shorter than --election-timeout-min')
   if (nodeConfig.heartbeatMs * 3 > nodeConfig.electionTimeoutMinMs)
     throw new UsageError('--election-timeout-min must be at least three heartbeats')
-  if (given.paymentUrl !== null && given.publicUrl === null)
-    throw new UsageError('--payment-url: give --public-url too, for the return link')
   if (given.smtpUrl !== null && given.smtpUrlFile !== null)
     throw new UsageError('--smtp-url and --smtp-url-file: give only one')
   if (given.heartbeatUrl !== null && given.heartbeatUrlFile !== null)

@@ -181,10 +181,9 @@ describe('flags', () => {
   })
 
   test('URLs become ASCII, which Stripe, sitemaps and HTTP headers require', () => {
-    const urls = ['--public-url=https://Müller.example', '--payment-url=https://zahlung.例え.example/büro']
+    const urls = ['--public-url=https://Müller.example']
     expect(run([...needed, ...urls])).toMatchObject({
       publicUrl: 'https://xn--mller-kva.example',
-      paymentUrl: 'https://zahlung.xn--r8jz45g.example/b%C3%BCro',
     })
   })
 })

@@ -52,7 +52,6 @@ test.for<[Variables, Variables]>([
 test.for<[Variables, string]>([
   [{ SOUK_STRIPE_KEY_FILE: 'sk_test_1' }, 'stripe-key-file'],
   [{ SOUK_PAYPAL_CREDENTIALS_FILE: 'secret=1' }, 'paypal-credentials-file'],
-  [{ SOUK_PAYMENT_URL: 'https://pay.example' }, 'payment-url'],
   [{ SOUK_SECRET_FILE: toKey('k1') }, 'secret-file'],
   [{ SOUK_SMTP_URL_FILE: 'smtp://mail' }, 'smtp-url'],
   [{ SOUK_TRUSTED_PROXY: '10.0.0.1' }, 'trusted-proxy'],

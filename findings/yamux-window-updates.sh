@@ -4,7 +4,7 @@
 # Expected: Like hashicorp/yamux, the receiver sends an update once half of the 256 KiB window is used.
 # Observed: 100 one-byte messages cause 100 window updates of one byte each, so a one-way stream of small
 #           messages sends as many frames back as it sends forward.
-# Remedy:   Batch small messages into one send(), or patch YamuxStream.sendWindowUpdate.
+# Remedy:   Batch small messages into one send().
 set -euo pipefail
 
 packages=(

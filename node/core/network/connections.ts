@@ -4,7 +4,6 @@ import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId, toPeerId } from './identity.ts'
 import type { Libp2pNode } from './libp2p-node.ts'
-import { ping } from './patches/yamux.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { PeerTable } from './peer-table.ts'
 import { lanes, type Lane } from './port.ts'
@@ -20,6 +19,18 @@ const pingTimeoutMs = 5_000
 
 function toProtocolId(lane: Lane): string {
   return `/souk/${lane}/1`
+}
+
+/**
+ * Resolves when the peer has shown that it is alive. Like libp2p's connection monitor, it asks for a protocol
+ * that the peer does not offer, and takes the refusal as the response.
+ */
+async function ping(connection: Connection): Promise<void> {
+  try {
+    await connection.newStream('/souk/ping/1')
+  } catch (error) {
+    if ((error as Error).name !== 'UnsupportedProtocolError') throw error
+  }
 }
 
 type ConnectionTrackerOptions = {

@@ -1,12 +1,12 @@
 /** One request and one response on an encrypted connection, for a command on a host rather than a node. */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
+import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
+import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { requestSizeBytesMax, type HostService } from '../../util/host-services.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
-import { patchedNoise } from './patches/noise.ts'
-import { patchedYamux } from './patches/yamux.ts'
 
 const toProtocol = (service: string): string => `/souk/${service}/1`
 const responseSizeBytesMax = 2 ** 20
@@ -66,8 +66,8 @@ export async function requestEnrollment(
 ): Promise<{ readonly response: string; readonly binding: string }> {
   const node = await createLibp2p({
     transports: [tcp()],
-    connectionEncrypters: [patchedNoise()],
-    streamMuxers: [patchedYamux(1)],
+    connectionEncrypters: [noise()],
+    streamMuxers: [yamux({ maxInboundStreams: 1 })],
     connectionMonitor: { enabled: false },
   })
   try {

@@ -1,6 +1,8 @@
 import type { GossipSub } from '@chainsafe/libp2p-gossipsub'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
+import { noise } from '@libp2p/noise'
 import { tcp, type TCPSocketOptions } from '@libp2p/tcp'
+import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '../../util/ids.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
@@ -8,8 +10,6 @@ import { gossipService, type RejectionScorer } from './gossip/gossip.ts'
 import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId } from './identity.ts'
-import { patchedNoise } from './patches/noise.ts'
-import { patchedYamux } from './patches/yamux.ts'
 import type { PendingConnections } from './pending-connections.ts'
 
 /**
@@ -36,6 +36,12 @@ const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
  * The limit of inbound streams per connection. It fits the three in use, plus new ones while old ones close.
  */
 const inboundStreamsMax = 16
+/**
+ * The most bytes of one stream that are in flight. It limits how much of a snapshot can be ahead of a Raft
+ * message on a thin link, and still allows 10 MB/s at a round trip of 100 ms. Yamux would grow the window to
+ * 16 MiB even on a thin link, because it doubles the window whenever two frames arrive close together.
+ */
+const windowSizeBytesMax = 1024 * 1024
 /**
  * The timeout for negotiating encryption and multiplexing, so that a stalled peer frees its
  * pending-connection slot.
@@ -79,8 +85,13 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       ...(announce === undefined ? {} : { announce: [toMultiaddr(announce).toString()] }),
     },
     transports: [tcp({ listenOpts: dualStack })],
-    connectionEncrypters: [patchedNoise()],
-    streamMuxers: [patchedYamux(inboundStreamsMax)],
+    connectionEncrypters: [noise()],
+    streamMuxers: [
+      yamux({
+        maxInboundStreams: inboundStreamsMax,
+        streamOptions: { maxStreamWindowSize: windowSizeBytesMax },
+      }),
+    ],
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: inboundConnectionsPerSecondMax,

@@ -37,7 +37,11 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   welcome: Infinity,
   refused: Infinity,
 }
-/** Queued frames are joined into writes of about this size. Larger writes would delay the `drain` events. */
+/**
+ * Small frames are joined, and large frames are split, into writes of about this size. Larger writes would
+ * delay the `drain` events. The peer also sees a write only when all of it has arrived, so on a thin link it
+ * would take a long write for silence, and close the connection.
+ */
 const batchSizeBytes = 256 * 1024
 
 type StreamPipeOptions = {
@@ -90,7 +94,8 @@ export class StreamPipe implements Pipe {
     const bytes = encodeFrame(frame)
     if (bytes === null) return 'too-large'
     if (frame.kind === 'gossip') this.#options.traffic.sentBytes += bytes.length - lengthSizeBytes
-    this.#queue.push(bytes)
+    for (let start = 0; start < bytes.length; start += batchSizeBytes)
+      this.#queue.push(bytes.subarray(start, start + batchSizeBytes))
     this.#queuedBytes += bytes.length
     this.#scheduleFlush()
     return 'queued'

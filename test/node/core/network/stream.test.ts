@@ -1,24 +1,19 @@
-/**
- * A closed stream is not reported as a full queue, which would warn of an overload when a peer has only
- * stopped.
- */
-
 import type { Stream } from '@libp2p/interface'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
+import { encodeFrame, frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import { GossipTrafficCounter } from '../../../../node/core/network/gossip/traffic.ts'
 import { PendingRequests } from '../../../../node/core/network/requests.ts'
 import { StreamPipe } from '../../../../node/core/network/stream.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 
-test('a congested stream is full, and a closed one is not', async () => {
+/** Returns a pipe that writes to `stream`, which has only the members of a libp2p stream that a test needs. */
+async function createPipe(stream: EventTarget) {
   const fixture = new SimulatedFixture(1)
   const { id } = await fixture.node()
   const { table } = fixture.network.node(id)!
-  const stream = Object.assign(new EventTarget(), { writeBufferLength: 5 * frameSizeBytesMax })
   const pipe = new StreamPipe({
-    stream: stream as unknown as Stream,
+    stream: stream as Stream,
     peer: id,
     lane: 'main',
     table,
@@ -26,6 +21,26 @@ test('a congested stream is full, and a closed one is not', async () => {
     close: () => undefined,
     abort: () => undefined,
   })
+  return { table, pipe }
+}
+
+test('a large frame is written in pieces, so that a peer on a thin link sees it arrive', async () => {
+  const writes: Buffer[] = []
+  const send = (bytes: Buffer): number => writes.push(bytes)
+  const { pipe } = await createPipe(Object.assign(new EventTarget(), { writeBufferLength: 0, send }))
+  const frame = { kind: 'response', id: 1, value: 'v'.repeat(2_000_000) } as const
+
+  pipe.send(frame)
+  pipe.flush()
+
+  expect(Math.max(...writes.map(({ length }) => length))).toBe(256 * 1024)
+  expect(Buffer.concat(writes).equals(encodeFrame(frame)!)).toBe(true)
+})
+
+// Reporting a closed stream as full would warn of an overload when a peer has only stopped.
+test('a congested stream is full, and a closed one is not', async () => {
+  const stream = Object.assign(new EventTarget(), { writeBufferLength: 5 * frameSizeBytesMax })
+  const { table, pipe } = await createPipe(stream)
   const request = () => new PendingRequests(table, pipe).send({ kind: 'read-index' }, z.unknown(), 1_000)
   const response = { kind: 'response', id: 1, value: {} } as const
 

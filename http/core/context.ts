@@ -80,6 +80,8 @@ export type Services = Readonly<ReturnType<typeof createServices>>
 export type OldUrls = {
   /** Returns whether a shared page's URL means something else by its query, such as WordPress's `/?p=12`. */
   readonly isOld: (shop: SharedContext, context: Context) => boolean
+  /** Returns where a local URL without a page leads, or null if it leads nowhere. */
+  readonly findLocation: (request: AppRequest, href: string) => Promise<string | null>
   /** Returns the redirect, or null for a 404. */
   readonly redirect: (shop: AppContext, context: Context) => Promise<Response | null>
 }
@@ -129,6 +131,13 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
 
 /** What the handlers of pages and endpoints have in common. Actions that both call take it. */
 export type AppRequest = { readonly shop: AppContext; readonly context: Context }
+
+/**
+ * Returns whether the shop serves a path, as a route declares it. Ask before you link to an optional feature.
+ */
+export function hasRoute({ routes }: AppContext, path: string): boolean {
+  return routes.some(({ spec }) => spec.path === path)
+}
 
 /** Adds `i18n` to a context. It is a getter, because it changes with the settings. */
 export function withI18n(shop: Omit<AppContext, 'i18n'>): AppContext {

@@ -45,7 +45,10 @@ export type Feature = {
 /** Routes, and lists of them. */
 type RouteLists = readonly (Page | TaggedEndpoint | Feature['routes'])[]
 
-/** Defines a feature. Add it to the list in `http/features.ts`. */
+/**
+ * Defines a feature.
+ * Add it to the list in `http/features.ts`, or in `node/lifecycle/features.ts` if it is optional.
+ */
 export function defineFeature(feature: Omit<Feature, 'routes'> & { readonly routes: RouteLists }): Feature {
   return { ...feature, routes: feature.routes.flat() }
 }
@@ -70,12 +73,7 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
   return menu.toSorted((one, other) => rank(one) - rank(other))
 }
 
-/**
- * Joins the parts of all features.
- *
- * @throws InvariantError if a part is declared twice, or refers to one that is missing.
- */
-export function combineFeatures(features: readonly Feature[]) {
+function joinParts(features: readonly Feature[]) {
   for (const needed of features.flatMap(({ needs = [] }) => needs))
     assert(features.includes(needed), 'the list has every feature that another one needs')
   const wrappers = features.flatMap((feature) => feature.wrapPage ?? [])
@@ -105,7 +103,6 @@ export function combineFeatures(features: readonly Feature[]) {
   }
   for (const [what, declared] of Object.entries(names)) assertUnique(what, declared)
   for (const file of names.file) assert(existsSync(new URL(file)), `${file} exists`)
-  for (const asset of definedAssets) assert(assets.includes(asset), `a feature lists the asset ${asset.name}`)
   for (const { path, permission, cost } of routes) {
     assert(cost !== undefined, `${path} has a cost`)
     // The path decides which ports serve a route, and whether browsers send the admin cookie.
@@ -116,6 +113,7 @@ export function combineFeatures(features: readonly Feature[]) {
     mails.filter(({ to }) => to === audience).map(({ on }) => on)
   return {
     routes,
+    endpoints: routes.filter((route) => 'tag' in route),
     menu: buildMenu(items, routes),
     assets,
     fills: combineFills(features.flatMap(({ fills = [] }) => fills)),
@@ -123,5 +121,21 @@ export function combineFeatures(features: readonly Feature[]) {
     mails,
     mailedEvents: { customer: listMailed('customer'), merchant: listMailed('merchant') },
     problemFields: Object.fromEntries(problemFields),
+    oldUrls: features.find(({ oldUrls }) => oldUrls)?.oldUrls,
   }
+}
+
+/** The parts of a list of features, joined by kind. */
+export type FeatureParts = ReturnType<typeof joinParts>
+
+const partsByList = new WeakMap<readonly Feature[], FeatureParts>()
+
+/**
+ * Joins the parts of all features. The result is cached for each list, so that the node and its HTTP
+ * application check the features only once.
+ *
+ * @throws InvariantError if a part is declared twice, or refers to one that is missing.
+ */
+export function combineFeatures(features: readonly Feature[]): FeatureParts {
+  return partsByList.getOrInsertComputed(features, joinParts)
 }

@@ -4,6 +4,7 @@ import { createHttp, type HttpApp } from '../../http/app.ts'
 import type { SoukNode } from '../node.ts'
 import { readRecoveryCode } from '../process/backup/recovery-file.ts'
 import type { ProcessContext } from './context.ts'
+import { features } from './features.ts'
 
 /** Creates the HTTP application without opening a port. */
 export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp {
@@ -27,6 +28,7 @@ export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp 
     shoppersPerAddress,
     ...(flags.disableBudgets ? { budgets: {} } : {}),
     corsOrigins,
+    features,
     extensions,
   })
   if (theme !== null) httpApp.setTheme(theme)

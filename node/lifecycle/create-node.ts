@@ -3,7 +3,6 @@
 import type { HttpApp } from '../../http/app.ts'
 import { currentActor } from '../../http/core/auth/actor.ts'
 import { currentTrace } from '../../http/core/server/trace.ts'
-import { featureParts } from '../../http/features.ts'
 import { resizeImage } from '../../http/shop/images/resize.ts'
 import { imageUploadSizeBytesMax } from '../../http/shop/images/uploads.ts'
 import { createTransport } from '../core/network/transport.ts'
@@ -22,6 +21,7 @@ import { readDiskSpace, systemPasswordHasher } from '../process/runtime/system.t
 import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
 import type { ProcessContext } from './context.ts'
+import { featureParts } from './features.ts'
 import { fail } from './stop.ts'
 
 function createPeerTransport(context: ProcessContext, stores: ShopStores, getNode: () => SoukNode) {

@@ -4,7 +4,7 @@
 
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { features } from '../../http/features.ts'
+import { features } from '../../node/lifecycle/features.ts'
 import { adminToken, stock } from '../fixtures/shop.ts'
 import { putSnippets } from '../fixtures/snippets.ts'
 import { needs } from '../harness/requirements.ts'

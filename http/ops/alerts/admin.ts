@@ -17,7 +17,6 @@ import type { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { remedies } from '../../shop/mail/admin/problems.ts'
-import { checklistSteps } from '../../shop/setup/checklist.ts'
 
 const path = '/admin/alerts'
 const noRecipient = msg('Nobody gets alerts yet. Create your owner account, or add an address below.')
@@ -125,16 +124,3 @@ export const alertPages = [
       : await editor.show(visit, alert(failure))
   }),
 ]
-
-/** The checklist's step for alerts. */
-export const alertsStep = checklistSteps.fill({
-  id: 'alerts',
-  title: msg('Send a test alert'),
-  path: '/admin/alerts',
-  check({ node }) {
-    const { testedAt, recipients } = node.alerts.status()
-    if (node.isCopy()) return null
-    if (testedAt !== null && recipients.length > 0 && node.mail.isConfigured()) return null
-    return t('Make sure that you hear of it when a server or a backup fails.')
-  },
-})

@@ -4,7 +4,7 @@ import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { hasPermission, isReadOnly } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
+import { type AppContext, hasRoute } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import type { EventStream } from '../../core/routes/event-streams.ts'
 import { check } from '../../core/routes/input.ts'
@@ -39,11 +39,11 @@ const feedQuery = z.object({
 })
 
 /** Export URLs from which a client resynchronizes when its cursor is no longer valid. */
-const exports = {
+const listExports = (shop: AppContext) => ({
   orders: '/api/admin/orders/export?format=jsonl',
   accounts: '/api/admin/accounts/export',
-  products: '/api/admin/export?format=jsonl',
-}
+  products: hasRoute(shop, '/api/admin/export') ? '/api/admin/export?format=jsonl' : '/api/admin/products',
+})
 
 async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   try {
@@ -52,6 +52,7 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
     if (!isSoukError(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
     const { newest, fork } = error.data as { newest: number; fork?: number | null }
     const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
+    const exports = listExports(shop)
     throw new SoukError(error.code, error.source.message, { ...forkMember, exports, latest: String(newest) })
   }
 }

@@ -150,4 +150,4 @@ async function redirect(shop: AppContext, context: Context): Promise<Response | 
 }
 
 /** Redirects old URLs, and counts the others. */
-export const oldUrls: OldUrls = { isOld, redirect }
+export const oldUrls: OldUrls = { isOld, findLocation, redirect }

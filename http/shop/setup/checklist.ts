@@ -8,7 +8,6 @@ import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { resolveBrand } from '../../../node/shop/theme/schema/brand.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { defineSlot } from '../../core/slots.ts'
 import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { legalPageLabels } from '../content/legal.ts'
 import { describeTaxGaps } from '../quotes/tax-gaps.ts'
@@ -147,30 +146,40 @@ function checkLegal({ node }: AppContext): string | null {
   return missing.length === 0 ? null : t('Missing: {pages}.', { pages: formatList(missing) })
 }
 
-/** The steps of the checklist. Their order is that of `stepIds`, which the API lists. */
-export const checklistSteps = defineSlot<{
-  readonly id: StepId
+function checkEmail({ node }: AppContext): string | null {
+  if (!node.mail.isOn())
+    return t('Customers get no order confirmations or password resets until you connect an SMTP server.')
+  return node.mail.isConfigured() ? null : t('Enter the address that your emails are sent from.')
+}
+
+function checkAlerts({ node }: AppContext): string | null {
+  const { testedAt, recipients } = node.alerts.status()
+  if (node.isCopy()) return null
+  if (testedAt !== null && recipients.length > 0 && node.mail.isConfigured()) return null
+  return t('Make sure that you hear of it when a server or a backup fails.')
+}
+
+type StepDefinition = {
   /** Marked with `msg`. */
   readonly title: string
   readonly path: string
   /** Returns what is missing, or null if the step is done. */
   readonly check: (shop: AppContext, sample: SampleCounts) => string | null
-}>()
+}
 
-const definitions = [
-  { id: 'sample', title: msg('Remove the sample content'), path: '/admin/products', check: checkSample },
-  { id: 'storefront', title: msg('Name your shop'), path: '/admin/shop', check: checkStorefront },
-  { id: 'products', title: msg('Add your products'), path: '/admin/new', check: checkProducts },
-  { id: 'seller', title: msg('Enter your business details'), path: '/admin/checkout', check: checkSeller },
-  { id: 'shipping', title: msg('Set shipping rates'), path: '/admin/shipping', check: checkShipping },
-  { id: 'tax', title: msg('Set tax rates'), path: '/admin/tax', check: checkTax },
-  { id: 'payment', title: msg('Choose how you get paid'), path: '/admin/payments', check: checkPayment },
-  { id: 'legal', title: msg('Add your legal pages'), path: '/admin/legal', check: checkLegal },
-  { id: 'recovery', title: msg('Store the recovery file'), path: '/admin/setup', check: checkRecoveryFile },
-] as const
-
-/** The steps that no other feature adds. */
-export const ownSteps = definitions.map(checklistSteps.fill)
+const definitions: Record<StepId, StepDefinition> = {
+  sample: { title: msg('Remove the sample content'), path: '/admin/products', check: checkSample },
+  storefront: { title: msg('Name your shop'), path: '/admin/shop', check: checkStorefront },
+  products: { title: msg('Add your products'), path: '/admin/new', check: checkProducts },
+  seller: { title: msg('Enter your business details'), path: '/admin/checkout', check: checkSeller },
+  shipping: { title: msg('Set shipping rates'), path: '/admin/shipping', check: checkShipping },
+  tax: { title: msg('Set tax rates'), path: '/admin/tax', check: checkTax },
+  payment: { title: msg('Choose how you get paid'), path: '/admin/payments', check: checkPayment },
+  email: { title: msg('Set up email'), path: '/admin/mail', check: checkEmail },
+  legal: { title: msg('Add your legal pages'), path: '/admin/legal', check: checkLegal },
+  alerts: { title: msg('Send a test alert'), path: '/admin/alerts', check: checkAlerts },
+  recovery: { title: msg('Store the recovery file'), path: '/admin/setup', check: checkRecoveryFile },
+}
 
 /**
  * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must.
@@ -187,8 +196,8 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
   const skipped = shop.node.settings.read(skippedSetting).value
   const hasRecoveryFile = shop.readRecoveryCode() !== null && !shop.node.isCopy()
   const ids = stepIds.filter((id) => id !== 'recovery' || hasRecoveryFile)
-  const filled = ids.flatMap((id) => checklistSteps.list(shop).filter((step) => step.id === id))
-  const steps = filled.map(({ id, title, path, check }): Step => {
+  const steps = ids.map((id): Step => {
+    const { title, path, check } = definitions[id]
     const todo = check(shop, sample)
     const status = todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open'
     return { id, title: t(title), path, todo, status }

@@ -7,7 +7,6 @@ import { quotesFeature } from '../quotes/feature.ts'
 import { themeFeature } from '../theme/feature.ts'
 import { checklistPages, checklistSection, taxNotice } from './admin.ts'
 import { setupRoutes } from './api.ts'
-import { ownSteps } from './checklist.ts'
 
 /** The checklist of a new shop, and the removal of the sample. */
 export const setupFeature = defineFeature({
@@ -15,5 +14,5 @@ export const setupFeature = defineFeature({
   routes: [setupRoutes, checklistPages],
   menu: [{ section: 'settings', position: 110, href: '/admin/setup', label: msg('Checklist') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
-  fills: [checklistSection, taxNotice, ...ownSteps],
+  fills: [checklistSection, taxNotice],
 })

@@ -23,10 +23,9 @@ import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/u
 import { streamZip, type ZipEntry } from '../../core/zip.ts'
 import { allowPaymentTexts } from '../content/permissions.ts'
 import { getUploader } from '../images/uploads.ts'
-import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
-import { snippetRecords } from '../snippets/schemas.ts'
 import { convertLogos, editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
+import { archivedSnippets } from './slots.ts'
 
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024
@@ -37,15 +36,14 @@ const toImagePath = (name: string): string => `images/${name}.webp`
 const listImages = (fields: object) => new Set(findImageNames(JSON.stringify(fields)))
 const toJson = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 
-async function* listEntries({ shop: { node, branding }, staff }: AdminVisit): AsyncGenerator<ZipEntry> {
-  const { theme } = branding
+async function* listEntries({ shop, staff }: AdminVisit): AsyncGenerator<ZipEntry> {
+  const { theme } = shop.branding
   const { css, fonts, texts, logo: _logo, darkLogo: _darkLogo, favicon: _favicon, ...fields } = theme
   yield { name: 'theme.json', input: toJson(fields) }
   yield { name: 'theme.css', input: css }
   if (Object.keys(texts).length > 0) yield { name: 'texts.json', input: toJson(texts) }
-  const value = { snippets: node.records.list(snippetRecords) }
-  if (value.snippets.length > 0 && hasPermission(staff, 'system'))
-    yield { name: snippetsPath, input: toJson(value) }
+  const snippets = archivedSnippets.list(shop)[0]?.read(shop)
+  if (snippets && hasPermission(staff, 'system')) yield { name: snippetsPath, input: toJson(snippets) }
   for (const { name, base64 } of fonts) yield { name: `fonts/${name}`, input: Buffer.from(base64, 'base64') }
   for (const [field, { stem }] of Object.entries(logoFiles)) {
     const logo = theme[field as LogoField]
@@ -54,7 +52,7 @@ async function* listEntries({ shop: { node, branding }, staff }: AdminVisit): As
   }
   for (const name of listImages(theme)) {
     // The import names an image that the archive lacks.
-    const size = await node.images.size(name, imageWidths.at(-1)!)
+    const size = await shop.node.images.size(name, imageWidths.at(-1)!)
     if (size !== null) yield { name: toImagePath(name), input: size.bytes }
   }
 }
@@ -103,14 +101,6 @@ async function unzip(bytes: Buffer): Promise<ThemeFiles> {
   )
 }
 
-/** Returns the archive's snippets, or null if it has none that differ from the shop's. */
-function readSnippets({ node }: AppContext, files: ThemeFiles) {
-  const bytes = files.get(snippetsPath)
-  if (bytes === undefined) return null
-  const snippets = checkSnippets(parseJson(decodeText(bytes, snippetsPath), snippetsPath), snippetsPath)
-  return isDeepStrictEqual(snippets.snippets, node.records.list(snippetRecords)) ? null : snippets
-}
-
 /** Stores the images that the shop lacks, and returns the fields with their new names. */
 async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFields, isDryRun: boolean) {
   let json = JSON.stringify(fields)
@@ -145,7 +135,11 @@ export async function importTheme(
   if (withSnippets && !dryRun) requireFreshLogin(visit)
   const files = await unzip(bytes)
   const { brand, fields } = parseThemeFiles(files)
-  const snippets = readSnippets(shop, files)
+  const [snippets] = archivedSnippets.list(shop)
+  const snippetsFile = files.get(snippetsPath)
+  const writeSnippets =
+    snippetsFile &&
+    snippets?.prepare(visit, parseJson(decodeText(snippetsFile, snippetsPath), snippetsPath), snippetsPath)
   const before = readDraft(shop).theme
   const texts = fields.texts && { ...before.texts, ...fields.texts }
   // A dry run must refuse them too, and no image is stored for an import that is refused.
@@ -157,11 +151,12 @@ export async function importTheme(
     (name) => !isDeepStrictEqual(before[name], after[name]),
   )
   if (!dryRun) await editDraft(shop, staff, () => changes)
-  if (snippets !== null && withSnippets) {
-    if (!dryRun) await writeSnippets(visit, snippets, null)
+  if (writeSnippets && withSnippets) {
+    if (!dryRun) await writeSnippets()
     changed.push('snippets')
   }
-  const known = new Set([snippetsPath, ...[...listImages(fields)].map(toImagePath)])
+  const known = new Set([...listImages(fields)].map(toImagePath))
+  if (snippets) known.add(snippetsPath)
   const warnings = [
     ...[...files.keys()]
       .filter((path) => !themeFilePattern.test(path) && !known.has(path))
@@ -169,7 +164,7 @@ export async function importTheme(
     ...Object.keys(brand).map((field) =>
       t('“{field}” is not imported, because it belongs to the shop and not to its theme.', { field }),
     ),
-    ...(snippets === null || withSnippets
+    ...(!writeSnippets || withSnippets
       ? []
       : [t('The file’s snippets are not imported. An owner can ask for them.')]),
   ]

@@ -7,8 +7,6 @@ import { catalogFeature } from '../catalog/feature.ts'
 import { collectionsFeature } from '../collections/feature.ts'
 import { contentFeature } from '../content/feature.ts'
 import { imagesFeature } from '../images/feature.ts'
-import { redirectsFeature } from '../redirects/feature.ts'
-import { snippetsFeature } from '../snippets/feature.ts'
 import { archivePages } from './admin/archive.ts'
 import { cssPages } from './admin/css.ts'
 import { editorScript, publishPages } from './admin/frame.ts'
@@ -24,14 +22,7 @@ import { productRows } from './storefront/product-rows.ts'
 
 /** The look of the storefront: its style, menus, sections and custom CSS, with a draft and its preview. */
 export const themeFeature = defineFeature({
-  needs: [
-    catalogFeature,
-    collectionsFeature,
-    contentFeature,
-    imagesFeature,
-    redirectsFeature,
-    snippetsFeature,
-  ],
+  needs: [catalogFeature, collectionsFeature, contentFeature, imagesFeature],
   routes: [
     tagged('catalog', homeRoutes),
     themeRoutes,

@@ -177,6 +177,17 @@ export const catalogHistoryEntrySchema = z.object({
 /** A history entry: one change to one product. */
 export type CatalogHistoryEntry = z.infer<typeof catalogHistoryEntrySchema>
 
+/** The author of the history entries that replace the URL of a remote image with that of its copy. */
+export const imageCopyAuthor = 'image copy'
+
+/**
+ * Returns whether a history entry only replaces remote images with their copies. An administrator may have
+ * the same name as `imageCopyAuthor`, but an administrator's changes name a node.
+ */
+export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
+  return by === imageCopyAuthor && node === null
+}
+
 /**
  * A committed catalog version, as broadcast and pulled. It carries whole products, so every replica gets the
  * same rows.

@@ -13,8 +13,8 @@ import { withValues } from '../../util/message.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { parseProduct } from '../catalog/canonical.ts'
 import { findRemoteUrls } from '../catalog/image-urls.ts'
-import { catalogChangeItemsMax, type ImageCopy } from '../catalog/product.ts'
-import { copyAuthor, reasonLengthMax } from './status.ts'
+import { catalogChangeItemsMax, imageCopyAuthor, type ImageCopy } from '../catalog/product.ts'
+import { reasonLengthMax } from './status.ts'
 import type { RemoteImage, RemoteImageRows } from './table.ts'
 
 /** One command reads no further product after this much JSON. */
@@ -190,7 +190,7 @@ export const rewriteProducts = command('remote-images.rewrite', {
       for (const { key, copy } of rows.remoteImages.listImages(handle))
         if (json !== null && copy !== null) imageCopies.getOrInsert(handle, []).push([key, copy])
     const changes = [...imageCopies.keys()].map((handle) => ({ op: 'merge', handle, fields: {} }) as const)
-    const outcome = applyCatalogChange(rows, { changes, imageCopies, by: copyAuthor }, atMs)
+    const outcome = applyCatalogChange(rows, { changes, imageCopies, by: imageCopyAuthor }, atMs)
     assert(outcome.result.ok, 'the cluster exists')
     // A product that did not fit into this version gets another chance in the next, unless it had this one to
     // itself.

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { messageSchema, text } from '../../util/id-schemas.ts'
-import type { CatalogHistoryEntry } from '../catalog/product.ts'
 
 /** Maximum length of the reason for a failure or a pause. */
 export const reasonLengthMax = 400
@@ -33,14 +32,3 @@ export const copyStatusSchema = z.object({
 })
 /** The progress of copying, with one page of failures. */
 export type CopyStatus = z.infer<typeof copyStatusSchema>
-
-/** The author of the rewrites in the catalog history. */
-export const copyAuthor = 'image copy'
-
-/**
- * Returns whether a history entry is a rewrite. An administrator may have the same name, but their changes
- * name a node.
- */
-export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
-  return by === copyAuthor && node === null
-}

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { combineFeatures, type Feature } from '../../../http/core/feature.ts'
-import { featureParts, features } from '../../../http/features.ts'
 import { eventTypes } from '../../../node/api.ts'
+import { featureParts, features } from '../../../node/lifecycle/features.ts'
 
 const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
 const draft = () => null

@@ -7,10 +7,10 @@ import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
 import { visitors } from '../../../http/core/routes/page.ts'
 import { costs } from '../../../http/core/server/rate-limits/costs.ts'
 import { defineSlot } from '../../../http/core/slots.ts'
-import { appendTo } from '../../../http/core/ui/assets/sources.ts'
+import { appendTo, definedAssets } from '../../../http/core/ui/assets/sources.ts'
 import { defineAdminSlot } from '../../../http/core/ui/html-slots.ts'
-import { features } from '../../../http/features.ts'
 import { eventTypes } from '../../../node/api.ts'
+import { features } from '../../../node/lifecycle/features.ts'
 import { fetchFrom, startShop } from '../../fixtures/shop.ts'
 
 const empty = (): Response => new Response()
@@ -32,9 +32,9 @@ test.each<[string, Partial<Feature>]>([
   expect(() => add(parts)).toThrow(message)
 })
 
-test('the start checks that a feature lists each asset', () => {
-  const without = features.map((feature) => ({ ...feature, needs: [], assets: [] }))
-  expect(() => combineFeatures(without)).toThrow('a feature lists the asset')
+test('each defined asset is listed by a feature', () => {
+  const { assets } = combineFeatures(features)
+  expect(definedAssets.filter((asset) => !assets.includes(asset))).toEqual([])
 })
 
 test('the start checks that the list has what a feature needs', () => {

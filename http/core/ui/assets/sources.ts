@@ -7,7 +7,7 @@ export type AssetSource = {
   readonly text?: string
 }
 
-/** Every result of `defineAsset`, so that the start can find one that no feature lists. */
+/** Every result of `defineAsset`, to find a repeated name, or an asset that no feature lists. */
 export const definedAssets: AssetSource[] = []
 
 /** Defines an asset for the `styles` or `scripts` of a view. List it in the feature's `assets`. */

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import { productStatusSchema, type Product } from '../../../../node/shop/catalog/product.ts'
 import { findFormerPrice } from '../../../../node/shop/catalog/variant.ts'
-import type { AppContext } from '../../../core/context.ts'
+import { type AppContext, hasRoute } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
@@ -82,11 +82,15 @@ function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice 
   </p>`
 }
 
-function exportLinks(): Html {
-  return tHtml('Export <csv>CSV</csv> or <jsonl>JSON Lines</jsonl>', {
+function importAndExportLinks(): Html {
+  const exportLinks = tHtml('Export <csv>CSV</csv> or <jsonl>JSON Lines</jsonl>', {
     csv: linkTo('/admin/export?format=csv'),
     jsonl: linkTo('/admin/export?format=jsonl'),
   })
+  return html`<a role="button" class="needs-write secondary outline" href="/admin/import"
+      >${t('verb|Import')}</a
+    >
+    <span>${exportLinks}</span>`
 }
 
 async function productTable(
@@ -146,8 +150,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
       <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
       <div class="toolbar">
         <a role="button" class="needs-write" href="/admin/new">${t('New product')}</a>
-        <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
-        <span>${exportLinks()}</span>
+        ${hasRoute(shop, '/admin/import') ? importAndExportLinks() : ''}
       </div>
     </header>
     ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...statuses])}

@@ -4,7 +4,6 @@ import type { MailProblem, MailStatus } from '../../../../node/shop/mail/status.
 import { bestEffort } from '../../../core/routes/page.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { dashboardProblems, dashboardTimeoutMs, problemItem } from '../../dashboard/slots.ts'
-import { checklistSteps } from '../../setup/checklist.ts'
 
 /** An e-mail that has waited this long without a failure means that the SMTP server is too slow. */
 const slowMs = 300_000
@@ -86,17 +85,5 @@ export const mailProblems = dashboardProblems.fill({
     const status = mail.isOn() ? await bestEffort(mail.status(), dashboardTimeoutMs) : null
     const problems = status === null ? [] : listMailProblems(status, shop.now())
     return problems.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy))
-  },
-})
-
-/** The checklist's step for e-mail. */
-export const mailStep = checklistSteps.fill({
-  id: 'email',
-  title: msg('Set up email'),
-  path: '/admin/mail',
-  check({ node }) {
-    if (!node.mail.isOn())
-      return t('Customers get no order confirmations or password resets until you connect an SMTP server.')
-    return node.mail.isConfigured() ? null : t('Enter the address that your emails are sent from.')
   },
 })

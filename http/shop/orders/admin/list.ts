@@ -6,7 +6,7 @@ import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
+import { type AppContext, hasRoute } from '../../../core/context.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
@@ -219,7 +219,7 @@ function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
 }
 
 /** Renders the actions beside the heading, which need no selection. */
-function headActions(staff: Staff, filter: FormValues): Html {
+function headActions(shop: AppContext, staff: Staff, filter: FormValues): Html {
   const link = (href: string, label: string): Html =>
     html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
   const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
@@ -230,11 +230,12 @@ function headActions(staff: Staff, filter: FormValues): Html {
     file(t('CSV with returns deducted'), 'csv', { items: 'current' }),
     file('JSON Lines', 'jsonl'),
   ]
+  const canCreate = hasPermission(staff, 'orders:write') && hasRoute(shop, '/admin/orders/new')
   const shippingLinks = [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))]
   return html`<div class="toolbar order-actions">
     ${hasPermission(staff, 'shipments:write') ? shippingLinks : ''}
     ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}
-    ${hasPermission(staff, 'orders:write') ? link('/admin/orders/new', t('Create order')) : ''}
+    ${canCreate ? link('/admin/orders/new', t('Create order')) : ''}
   </div>`
 }
 
@@ -306,8 +307,9 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
       : html`<p class="active-filters breakable">
           <a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a>
         </p>`
-  const body = html`${pageHead(t('Orders'), headActions(staff, filter))} ${doneNotices(context.req.query())}
-  ${staleNotice(found)} ${indexingNotice(found)} ${tabsHtml(filter, counts)} ${filterForm(filter)}
+  const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
+  ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
+  ${tabsHtml(filter, counts)} ${filterForm(filter)}
   ${everywhere === null ? '' : html`<p><a href="${everywhere}">${t('Search all orders')}</a></p>`}
   ${userFilter} ${listHtml(visit, found, filter)}
   ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`

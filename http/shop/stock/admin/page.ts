@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { lowQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
+import { hasRoute } from '../../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
@@ -76,13 +77,14 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   })
   const states = listStates()
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
+  const toolbar = html`<div class="toolbar">
+    <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
+    <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
+  </div>`
   const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
     <header class="page-head">
       <h1>${t('Stock')} ${product === null ? '' : html`<small>${product.title}</small>`}</h1>
-      <div class="toolbar">
-        <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
-        <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
-      </div>
+      ${hasRoute(visit.shop, '/admin/import') ? toolbar : ''}
     </header>
     ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
     ${searchForm(path, t('Find variants'), [hidden({ state }), search])}

@@ -11,12 +11,14 @@ import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { archiveSizeBytesMax, exportTheme, importTheme } from '../archive.ts'
+import { archivedSnippets } from '../slots.ts'
 import { editorView, nameParts, notices, warningList } from './frame.ts'
 
 const path = '/admin/theme/file'
 
 function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
   const form = { typed: {}, optional: '' }
+  const offersSnippets = hasPermission(visit.staff, 'system') && archivedSnippets.list(visit.shop).length > 0
   const snippets = checkbox(
     form,
     'snippets',
@@ -41,7 +43,7 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
     section(
       t('Import theme'),
       html`<form method="post" action="${path}" enctype="multipart/form-data">
-        ${file} ${hasPermission(visit.staff, 'system') ? snippets : ''}
+        ${file} ${offersSnippets ? snippets : ''}
         <div class="toolbar"><button>${t('Import into draft')}</button></div>
       </form>`,
       t('It replaces these parts of your draft. Shoppers see nothing of it until you publish.'),

@@ -13,7 +13,6 @@ import { narrowView } from '../../../core/ui/components.ts'
 import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
 import { pageHtml, type View } from '../../../core/ui/layouts/layout.ts'
 import { storefrontLayout } from '../../../core/ui/layouts/storefront-layout.ts'
-import { findLocation } from '../../redirects/resolve.ts'
 import { readDraft } from '../draft.ts'
 
 const previewPath = '/admin/theme/preview'
@@ -96,7 +95,10 @@ async function showPreview(visit: AdminVisit): Promise<Response> {
   const shop = withDraft(live)
   const url = URL.parse(context.req.query('path') ?? '/', 'http://shop')
   const result = url && (await runPage(live, shop, url))
-  const moved = url !== null && result === null ? await findLocation(visit, url.pathname + url.search) : null
+  const moved =
+    url !== null && result === null
+      ? await live.oldUrls?.findLocation(visit, url.pathname + url.search)
+      : null
   if (moved?.startsWith('/') === true) return seeOther(live, toPreviewHref(moved))
   const view = result !== null && 'title' in result ? result : unavailableView()
   const page = await pageHtml(shop, view, storefrontLayout(shop, null, view))

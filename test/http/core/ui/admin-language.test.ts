@@ -5,8 +5,8 @@
 
 import { Parser } from 'htmlparser2'
 import { expect, test } from 'vitest'
-import { features } from '../../../../http/features.ts'
 import de from '../../../../http/i18n/admin/de.json' with { type: 'json' }
+import { features } from '../../../../node/lifecycle/features.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'

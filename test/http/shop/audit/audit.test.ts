@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../http/features.ts'
+import { featureParts } from '../../../../node/lifecycle/features.ts'
 import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { createKey, hire, invite, skip, toEmail } from '../../staff.ts'

@@ -1,7 +1,7 @@
 /** Places orders in a test shop, and composes the e-mails about its events. */
 
 import { randomUUID } from 'node:crypto'
-import { featureParts } from '../../../../http/features.ts'
+import { featureParts } from '../../../../node/lifecycle/features.ts'
 import { mailSetting, type Audience, type Mail } from '../../../../node/shop/mail/mail.ts'
 import type { OrderRecord, OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { paymentSetting } from '../../../../node/shop/orders/payment-methods.ts'

@@ -1,7 +1,7 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../http/features.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
+import { featureParts } from '../../../../node/lifecycle/features.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, followLink, type TestNode } from '../../../fixtures/shop.ts'

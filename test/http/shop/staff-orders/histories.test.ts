@@ -5,7 +5,7 @@
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../http/features.ts'
+import { featureParts } from '../../../../node/lifecycle/features.ts'
 import { getLedger, isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'

@@ -1,8 +1,12 @@
 /** Reads a submitted product form and saves it. */
 
 import { setImmediate } from 'node:timers/promises'
-import type { Product, ProductFields, ProductChange } from '../../../../../node/shop/catalog/product.ts'
-import { isImageCopy } from '../../../../../node/shop/remote-images/status.ts'
+import {
+  isImageCopy,
+  type Product,
+  type ProductFields,
+  type ProductChange,
+} from '../../../../../node/shop/catalog/product.ts'
 import { isSoukError } from '../../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import { parseHandle, type Handle } from '../../../../../node/util/ids.ts'

@@ -1,51 +1,45 @@
-// @module-tag isolated
-
 /** A feature that only declares a kind of records gets an API and admin pages. */
 
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { defineFeature } from '../../../../../http/core/feature.ts'
+import { recordEndpoints } from '../../../../../http/core/routes/record-endpoints.ts'
+import { recordPages } from '../../../../../http/core/ui/forms/record-pages.ts'
+import { features } from '../../../../../node/lifecycle/features.ts'
+import { defineRecords } from '../../../../../node/shop/records/kind.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../../admin-client.ts'
 
-vi.mock(import('../../../../../http/features.ts'), async (importOriginal) => {
-  const { z } = await import('zod')
-  const { combineFeatures, defineFeature } = await import('../../../../../http/core/feature.ts')
-  const { recordEndpoints } = await import('../../../../../http/core/routes/record-endpoints.ts')
-  const { recordPages } = await import('../../../../../http/core/ui/forms/record-pages.ts')
-  const { defineRecords } = await import('../../../../../node/shop/records/kind.ts')
-  const guides = defineRecords({
-    name: 'test-guides',
-    noun: 'guide',
-    schema: z.object({
-      title: z.string().min(1),
-      text: z.string(),
-      products: z.array(z.string()).default([]),
-    }),
-    idField: 'title',
-    countMax: 60,
-    productsField: 'products',
-    secretFields: [],
-  })
-  const access = { read: 'catalog:read', write: 'catalog:write' } as const
-  const pages = recordPages(guides, {
-    route: { path: '/admin/guides', ...access },
-    title: 'Guides',
-    noun: 'guide',
-    columns: () => [['Title', ({ title }) => title]],
-    inputs: (input) => ({ title: input.text('Title'), text: input.text('Text') }),
-  })
-  const routes = [recordEndpoints('/api/admin/guides', guides, { name: 'Guide', ...access }), pages]
-  const original = await importOriginal()
-  return {
-    ...original,
-    featureParts: combineFeatures([
-      ...original.features,
-      defineFeature({ routes, menu: [{ section: 'products', href: '/admin/guides', label: 'Guides' }] }),
-    ]),
-  }
+const guides = defineRecords({
+  name: 'test-guides',
+  noun: 'guide',
+  schema: z.object({
+    title: z.string().min(1),
+    text: z.string(),
+    products: z.array(z.string()).default([]),
+  }),
+  idField: 'title',
+  countMax: 60,
+  productsField: 'products',
+  secretFields: [],
 })
+const access = { read: 'catalog:read', write: 'catalog:write' } as const
+const pages = recordPages(guides, {
+  route: { path: '/admin/guides', ...access },
+  title: 'Guides',
+  noun: 'guide',
+  columns: () => [['Title', ({ title }) => title]],
+  inputs: (input) => ({ title: input.text('Title'), text: input.text('Text') }),
+})
+const routes = [recordEndpoints('/api/admin/guides', guides, { name: 'Guide', ...access }), pages]
+const guidesFeature = defineFeature({
+  routes,
+  menu: [{ section: 'products', href: '/admin/guides', label: 'Guides' }],
+})
+const http = { features: [...features, guidesFeature] }
 
 async function start() {
-  const { app } = await startShop()
+  const { app } = await startShop({ http })
   const send = (method: string, path: string, json?: object, headers = {}) =>
     fetchFrom(app, `/api/admin/guides${path}`, {
       method,

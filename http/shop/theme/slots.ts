@@ -1,0 +1,16 @@
+/** What other features can add to the theme's archive. */
+
+import type { AppContext } from '../../core/context.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { defineSlot } from '../../core/slots.ts'
+
+/** Reads and writes the archive's file `snippets.json`. Only the first part is used. */
+export const archivedSnippets = defineSlot<{
+  /** Returns the content of the file, or null if the shop has no snippets. */
+  readonly read: (shop: AppContext) => object | null
+  /**
+   * Validates the parsed file. Returns a function that stores its snippets, or null if they equal the shop's.
+   * @throws `invalid-request`, which names `path`
+   */
+  readonly prepare: (visit: AdminVisit, value: unknown, path: string) => (() => Promise<unknown>) | null
+}>()

@@ -10,7 +10,6 @@ import type { Protocol, Rpc, Topic } from './network/messages.ts'
 import { CommandTable } from './state/commands.ts'
 import { createLayout, type Layout } from './state/layout.ts'
 import { stateRpcs } from './state/messages.ts'
-import { checkState } from './state/state-digest.ts'
 import type { Core } from './wiring.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
@@ -65,7 +64,7 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
     .flat()
     .map((topic: Topic) => ({ ...topic, message: withFields(topic.message, fields) }))
   const commands = new CommandTable(
-    [...clusterCommands, checkState, ...modules.flatMap((module) => module.commands ?? [])].map(
+    [...clusterCommands, ...modules.flatMap((module) => module.commands ?? [])].map(
       (command: AnyCommand) => ({ ...command, body: withFields(command.body, fields) }),
     ),
     featureLevel,

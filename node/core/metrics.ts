@@ -8,7 +8,6 @@ export const coreCounters: CounterHelp = {
   commands_proposed_total: 'Commands that this node appended as primary.',
   commands_applied_total: 'Log entries applied.',
   commands_forwarded_total: 'Commands that this node forwarded to the primary.',
-  state_checks_total: 'Consistency checks that this node proposed as primary.',
   state_divergences_total: 'Times that this node’s rows were corrupt or differed from the majority’s.',
   scrub_passes_total: 'Completed comparisons of all replicated rows with the voters.',
   slow_periods_total: 'Times that this node gave up its users because it was far slower than its peers.',

@@ -144,12 +144,6 @@ type ModuleDefinition<
   /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
   localRows?(database: Database): LocalRows
   /**
-   * Returns the module's part of the state digest that voters compare, as a small JSON value. It must return
-   * `undefined` while the module has no rows, so that voters without the module agree during an upgrade. Null
-   * if the scrubber suffices.
-   */
-  readonly digest: Method<[rows: CoreRows & Combined<Needs, 'rows'> & Rows], unknown> | null
-  /**
    * Returns the log index of the latest erasure of personal data. The log is compacted through it promptly.
    */
   erasedIndex?(rows: Rows): LogIndex

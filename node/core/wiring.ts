@@ -41,7 +41,6 @@ import { RpcRouter } from './network/rpc.ts'
 import type { CoreOptions } from './options.ts'
 import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
-import { ConsistencyChecker } from './state/consistency-check.ts'
 import { CrashGuard } from './state/crash-guard.ts'
 import type { Stores } from './state/databases.ts'
 import { Evaluator } from './state/evaluator.ts'
@@ -161,7 +160,6 @@ export function wireCore(options: Options) {
   const cluster = wireMembership(wireLog(options))
   const { members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver } = cluster
   const reconciler = new Reconciler(cluster)
-  const consistencyChecker = new ConsistencyChecker(cluster)
   const scrubber = new Scrubber(cluster)
   const homes = new Homes(cluster)
   const rebalancer = new Rebalancer(cluster, homes)
@@ -192,7 +190,7 @@ export function wireCore(options: Options) {
     },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
+      [homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
       [slowness, primaryPlacement],
     ].flat(),
   }

@@ -10,7 +10,7 @@ import { requestsInFlightMax } from '../../http/core/server/load-shedder.ts'
 import { parseProduct } from '../../node/shop/catalog/canonical.ts'
 import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
-import type { Digest, Sku } from '../../node/util/ids.ts'
+import type { Sku } from '../../node/util/ids.ts'
 import { every } from '../../node/util/timing.ts'
 import { troubleKinds, type TroubleKind } from '../../node/util/trouble-kinds.ts'
 import { listenLocally } from '../fixtures/listen.ts'
@@ -147,11 +147,8 @@ const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
     await vi.waitFor(() => expect(host.api.cluster.view().halted).toBeNull(), waitMs)
     corruptProduct(host)
   },
-  'data-diverged': async ({ cluster }) => {
-    const wrong = 'f'.repeat(64) as Digest
-    cluster.host('n1').stores.shop.transaction((tables) => tables.accounts.setDigest(wrong))
-    await changeCatalog(cluster.host('n2'))
-  },
+  'data-diverged': ({ cluster }) =>
+    cluster.host('n1').stores.connections.shop.run("INSERT INTO erased_accounts VALUES ('a0', 1)"),
   'backup-behind': fillBucket,
   'webhook-failing': async (shop) => {
     const { webhooks } = shop.app.node

@@ -276,7 +276,17 @@ export const finalizeUpgrade = command('upgrade.finalize', {
     }),
 })
 
-/** All commands that change the member list, which carries the feature level too. */
+/**
+ * Stores the current cluster time, as every command does, and changes nothing else. The primary proposes it
+ * while the log is idle. The kind is the one that 1.0.0-rc.3 uses for the same purpose.
+ */
+export const persistClusterTime = command('state.check', {
+  level: 1,
+  body: z.object({}),
+  apply: () => succeeded(null),
+})
+
+/** The commands of the core. They change the member list, the feature level and the cluster time. */
 export const clusterCommands = [
   createCluster,
   declareMember,
@@ -287,4 +297,5 @@ export const clusterCommands = [
   completeHandOff,
   removeMember,
   finalizeUpgrade,
+  persistClusterTime,
 ]

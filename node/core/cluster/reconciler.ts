@@ -1,10 +1,11 @@
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { SoukError, ignoreExpected, isSoukError } from '../../util/errors.ts'
 import type { CommandId, MemberId } from '../../util/ids.ts'
 import { every, noPrimary } from '../../util/timing.ts'
+import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
 import type { RaftDriver } from '../log/driver.ts'
 import { isMajority } from '../raft/quorum.ts'
 import { WeightController } from './capacity/weights.ts'
-import { createCluster, createClusterSchema } from './commands.ts'
+import { createCluster, createClusterSchema, persistClusterTime } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
 import { slowDelayMsMin } from './latency/verdict.ts'
 import { describeSelf } from './member.ts'
@@ -19,10 +20,13 @@ const reconcileIntervalMs = 200
 const stallThresholdMs = 3 * reconcileIntervalMs
 /** How often the primary records each member's acknowledged log position. */
 const recordAcksIntervalMs = 10_000
+/** How often the primary checks whether an idle log needs an entry that stores the cluster time. */
+const idleCheckIntervalMs = 10_000
 /** Backoff after a failed snapshot transfer, for example to a member with a full disk. */
 const snapshotRetryDelayMs = 1_000
 
 type ReconcilerOptions = Dependencies<
+  | 'clusterTime'
   | 'commands'
   | 'draining'
   | 'failureDetector'
@@ -82,6 +86,18 @@ export class Reconciler {
       this.#countDowntime()
       this.#reconcile()
     })
+    every(this.#options.clock, idleCheckIntervalMs, () => this.#persistTimeIfIdle())
+  }
+
+  /**
+   * Proposes an empty command if no command has stored the cluster time for ten minutes. Rows expire by the
+   * stored time, so nothing would expire in an idle shop otherwise.
+   */
+  #persistTimeIfIdle(): void {
+    const { clusterTime, log, raftDriver, shop } = this.#options
+    if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm) return
+    if (clusterTime.nowMs() - shop.clusterTimeMs() < clusterTimePersistIntervalMs) return
+    log.submit(persistClusterTime, {}).catch(ignoreExpected)
   }
 
   /**

@@ -12,15 +12,11 @@ import type { LogStore } from '../log/store.ts'
 import type { LogEntry, RaftConfig } from '../raft/types.ts'
 import { decodeEntry, extendChecksum, isLargeEntry, readChangeset, type EntryData } from './entry.ts'
 import type { ShopDatabase } from './shop.ts'
-import { checkState, recordStateDigest } from './state-digest.ts'
 
 /** Most log entries applied in one transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256
 /** Most bytes of log entries applied in one transaction: about 12 ms of work. */
 const applySizeBytesMax = 256 * 1024
-
-/** These end a batch: a digest needs the rows at its own entry, and a node may halt at a new level. */
-const lastKinds = new Set<string>([checkState.kind, finalizeUpgrade.kind])
 
 /** A log entry and its data, which is null for config and no-op entries. */
 type ParsedEntry = { readonly entry: LogEntry; readonly data: EntryData | null }
@@ -129,7 +125,7 @@ export class Applier implements StateMachine {
         if (data.previousChecksum !== checksum)
           throw new InvariantError('its rows were computed on another history')
         checksum = extendChecksum(checksum, entry.data)
-        return { index, term, effect: recordStateDigest(shop, data) ?? data.effect }
+        return { index, term, effect: data.effect }
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
       shop.setLogChecksum(checksum)
@@ -146,13 +142,16 @@ export class Applier implements StateMachine {
   }
 }
 
-/** Parses entries up to the first that is large, or of one of the `lastKinds`. */
+/**
+ * Parses entries up to the first that is large or finalizes an upgrade. The batch ends there, because this
+ * node may have to halt at the new feature level.
+ */
 function parseBatch(entries: readonly LogEntry[]): ParsedEntry[] {
   const parsed: ParsedEntry[] = []
   for (const entry of entries) {
     const data = entry.kind === 'command' ? decodeEntry(entry) : null
     parsed.push({ entry, data })
-    if (data !== null && (isLargeEntry(data) || lastKinds.has(data.kind))) break
+    if (data !== null && (isLargeEntry(data) || data.kind === finalizeUpgrade.kind)) break
   }
   return parsed
 }

@@ -8,9 +8,7 @@ const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' ||
 /** The core's own tables and `meta` keys. */
 export const coreStorage: StorageDefinition = {
   tables: {
-    // The scrubber does not compare `members` between nodes, because the voters' state digest already covers
-    // it.
-    members: { scope: 'every-node', backup: false, scrub: false },
+    members: { scope: 'every-node', backup: false },
     removed_members: { scope: 'every-node', backup: false },
     // Not scrubbed (compared between nodes), because nodes retain different numbers of catalog versions.
     catalog_versions: { scope: 'every-node', backup: false, scrub: false, catalog: 'derived' },
@@ -38,8 +36,9 @@ export const coreStorage: StorageDefinition = {
     replay_barrier: { scope: 'voters', backup: false, scrub: false },
     last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },
-    state_digests: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },
+    // Only 1.0.0-rc.3 writes this key. It stays declared, so that the scrubber still skips it.
+    state_digests: { scope: 'voters', backup: false, scrub: false },
   },
   local: {
     tables: ['home_assignments', 'counts', 'erased_users'],

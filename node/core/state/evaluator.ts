@@ -22,7 +22,6 @@ import {
   type EntryData,
 } from './entry.ts'
 import type { ShopDatabase } from './shop.ts'
-import { checkState } from './state-digest.ts'
 
 /** A batch ends once its entries have this many characters: about 30 ms of work. */
 const batchLengthMax = 192 * 1024
@@ -30,7 +29,7 @@ const batchLengthMax = 192 * 1024
 const unappliedLengthMax = 48 * 1024
 
 /** The commands that an idle cluster runs too, and whose effects no restore keeps. */
-const housekeeping = new Set<string>([checkState, ...clusterCommands].map(({ kind }) => kind)).difference(
+const housekeeping = new Set<string>(clusterCommands.map(({ kind }) => kind)).difference(
   new Set([createCluster.kind, finalizeUpgrade.kind]),
 )
 

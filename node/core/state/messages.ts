@@ -4,20 +4,6 @@ import { rpc } from '../network/messages.ts'
 
 const index = z.int().min(0)
 
-/** The digest of a voter's state after applying the log through `index`. */
-export const stateDigestSchema = z.object({ index: z.int().min(1), digest: digestSchema })
-/** A voter's state digest at a log index. */
-export type StateDigest = z.infer<typeof stateDigestSchema>
-
-/** Sends the requester's state digest at a log index, and returns the receiver's digest at the same index. */
-export const stateDigestRpc = rpc('state-digest', {
-  request: z.object({ claim: stateDigestSchema }),
-  /**
-   * Null if the receiver has not applied the log through that index, no longer has the digest, or has halted.
-   */
-  response: z.object({ digest: digestSchema.nullable() }),
-})
-
 /** Returns a voter's digest of the row range that starts after the primary key `after`. */
 export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
@@ -92,11 +78,4 @@ export const snapshotInstallRpc = rpc('snapshot-install', {
 })
 
 /** The RPCs of this module. */
-export const stateRpcs = [
-  stateDigestRpc,
-  scrubRangeRpc,
-  scrubVerifyRpc,
-  snapshotOpenRpc,
-  snapshotReadRpc,
-  snapshotInstallRpc,
-]
+export const stateRpcs = [scrubRangeRpc, scrubVerifyRpc, snapshotOpenRpc, snapshotReadRpc, snapshotInstallRpc]

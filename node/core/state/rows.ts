@@ -4,7 +4,6 @@ import { TimelineTable } from '../cluster/timelines/timelines-table.ts'
 import { LogRows } from '../log/rows.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { select, type Declaration, type Layout } from './layout.ts'
-import type { StateDigest } from './messages.ts'
 
 /** The `meta` keys that `startFromLog` keeps, because replaying the log would not restore them. */
 const permanentKeys = ['cluster_id', 'timelines', 'former_members']
@@ -20,15 +19,6 @@ export class CoreRows extends LogRows {
     this.layout = layout
     this.members = new MemberTable(connection, this.meta)
     this.timelines = new TimelineTable(this.meta)
-  }
-
-  /** Returns the state digests taken at the latest `state.check` entries, oldest first. */
-  stateDigests(): readonly StateDigest[] {
-    return this.meta.get<readonly StateDigest[]>('state_digests', [])
-  }
-
-  setStateDigests(digests: readonly StateDigest[]): void {
-    this.meta.set('state_digests', digests)
   }
 
   /**

@@ -7,7 +7,6 @@ export const agreementModule = defineModule({
   name: 'agreement',
   fields: [settingsHeartbeat],
   rpcs: [fingerprintsRpc],
-  digest: null,
   create: (core, _services, { readSharedSettings, signer }: AgreementPorts) => {
     const agreement = new AgreementMonitor(core, { readSharedSettings, signer })
     core.troubles.add(() => agreement.listIssues())

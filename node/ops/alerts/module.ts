@@ -21,7 +21,6 @@ export const alertsModule = defineModule({
   }),
   fields: [alertsHeartbeat],
   rpcs: [alertDetailsRpc],
-  digest: null,
   counters: {
     alerts_sent_total: 'E-mails about alerts that the SMTP server accepted from this node.',
     alerts_failed_total: 'Attempts of this node to send an e-mail about alerts that failed.',

@@ -47,7 +47,6 @@ export const backupModule = defineModule({
   commands: [recordFork],
   fields: [directoryHeartbeat, bucketHeartbeat, damageHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
-  digest: null,
   snapshotStats: {
     changedIndex: "SELECT value ->> 'index' FROM meta WHERE key = 'last_change'",
     changedAtMs: "SELECT value ->> 'atMs' FROM meta WHERE key = 'last_change'",

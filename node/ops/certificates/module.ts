@@ -9,7 +9,6 @@ import { watchCertificates } from './troubles.ts'
 export const certificatesModule = defineModule({
   name: 'certificates',
   needs: [settingsModule],
-  digest: null,
   counters: {
     certificate_orders_total: 'TLS certificates that this node ordered.',
     certificate_orders_failed_total: 'Orders of TLS certificates that failed.',

@@ -18,7 +18,6 @@ export const extensionsModule = defineModule({
   fields: [extensionsHeartbeat],
   rpcs: [handlerSenderRpcs.assign, handlerSenderRpcs.permit],
   commands: [saveHandlerProgress],
-  digest: null,
   counters: { extension_failures_total: 'Errors and timeouts in the code of extensions on this node.' },
   create: (core, { records, feed }, ports: ExtensionPorts) => {
     const extensions = new ExtensionService({

@@ -6,6 +6,5 @@ import { JoinTokenService } from './join-tokens.ts'
 export const joinTokensModule = defineModule({
   name: 'join-tokens',
   needs: [recordsModule],
-  digest: null,
   create: (core, { records }) => ({ joinTokens: new JoinTokenService(core, records) }),
 })

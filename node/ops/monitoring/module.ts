@@ -66,7 +66,6 @@ export const monitoringModule = defineModule({
   }),
   fields: [reportHeartbeat, statsHeartbeat, troublesHeartbeat],
   rpcs: [clusterEventsRpc, troublesRpc],
-  digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
   create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }, ports: MonitoringPorts) => {
     provideSelfReport(core)

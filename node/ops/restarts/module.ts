@@ -80,7 +80,6 @@ export const restartsModule = defineModule({
   meta: { restart_lease: 'voters' },
   rows: (database): Rows => ({ restartLease: createTable(database) }),
   commands: [acquireLease, releaseLease],
-  digest: null,
   create: ({ log, nodeConfig: { node } }, { cluster }) => ({
     restartLease: {
       /**

@@ -1,6 +1,6 @@
 /**
- * The inputs of the accounts digest. Voters compare it during a rolling upgrade, so these formats must not
- * change.
+ * The inputs of the accounts digest, by which the integrity check finds a changed account without other
+ * voters. The digest is stored, and every release recomputes it, so these formats must not change.
  */
 
 import type { RunningDigestSpec } from '../../core/state/layout.ts'

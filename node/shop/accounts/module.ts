@@ -145,7 +145,6 @@ export const accountsModule = defineModule({
       return type === 'account.password-forgotten' ? { account, sessionsSince } : { account }
     },
   },
-  digest: ({ accounts }) => accounts.digest(),
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ emailChanges }, user) => emailChanges.deleteAll(user),
   eraseLocalUser: ({ revocations }, user) => revocations.erase(user),

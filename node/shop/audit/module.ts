@@ -119,6 +119,5 @@ export const auditModule = defineModule({
         rows.audit.append({ at: formatInstant(applied.atMs), actor, ...audited })
     }
   },
-  digest: null,
   create: (core) => ({ audit: new AuditService(core) }),
 })

@@ -67,7 +67,6 @@ export const cartsModule = defineModule({
     guestMergeRpc,
     guestsMergedRpc,
   ],
-  digest: null,
   eraseLocalUser: ({ carts, sales }, user) => {
     carts.delete(user)
     sales.delete(user)

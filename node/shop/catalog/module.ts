@@ -101,7 +101,6 @@ export const catalogModule = defineModule({
     },
     load: ({ products }, { subject }) => ({ product: products.text(subject as Handle) }),
   },
-  digest: null,
   counters: {
     catalog_broadcasts_total: 'Catalog versions that this node broadcast.',
     catalog_versions_applied_total: 'Catalog versions applied, from the log or a broadcast.',

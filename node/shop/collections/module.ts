@@ -8,6 +8,5 @@ import { CollectionService } from './collections.ts'
 export const collectionsModule = defineModule({
   name: 'collections',
   needs: [recordsModule, catalogModule, searchModule],
-  digest: null,
   create: (_core, { records, catalog }) => ({ collections: new CollectionService(records, catalog) }),
 })

@@ -8,7 +8,6 @@ import { ContentService } from './content.ts'
 export const contentModule = defineModule({
   name: 'content',
   needs: [recordsModule, settingsModule, quotesModule],
-  digest: null,
   create: (_core, { records, settings, quotes }) => ({
     content: new ContentService(records, settings, quotes),
   }),

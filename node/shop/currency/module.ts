@@ -70,6 +70,5 @@ export const currencyModule = defineModule({
     })
     return { currency: table }
   },
-  digest: ({ currency }) => currency.get(),
   create: (core) => ({ currency: createCurrencyService(core) }),
 })

@@ -73,6 +73,5 @@ export const customersModule = defineModule({
   ],
   rows: ({ connection }) => ({ notes: new NoteTable(connection) }),
   commands: [addNote, deleteNote, importCustomers],
-  digest: null,
   create: (core) => ({ customers: new CustomerService(core) }),
 })

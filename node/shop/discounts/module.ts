@@ -47,6 +47,5 @@ export const discountsModule = defineModule({
     },
     load: ({ discounts }, { subject }) => ({ discount: discounts.get(subject) }),
   },
-  digest: null,
   create: (core) => ({ discounts: new DiscountService(core) }),
 })

@@ -31,7 +31,6 @@ export const erasureModule = defineModule({
     erasePreviousEmails,
     expireBuyers,
   ],
-  digest: null,
   create: (core, { users, subscribers, records }) => ({
     erasures: new ErasureService(core, users, subscribers, records),
     purger: new Purger(core, records),

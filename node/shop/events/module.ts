@@ -43,7 +43,6 @@ export const eventsModule = defineModule({
       fork: timelines.all<ShopTimeline>().find(({ firstEvent }) => firstEvent === number)?.forkEvent || null,
     }),
   },
-  digest: ({ events }) => events.newest(),
   counters: {
     delivery_attempts_reassigned_total:
       'E-mails and webhook requests that this node, as primary, took back from a sender.',

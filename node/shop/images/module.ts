@@ -13,7 +13,6 @@ export const imagesModule = defineModule({
   needs: [catalogModule],
   fields: [imagesHeartbeat],
   rpcs: [imageListRpc, imageStoreRpc, imageGetRpc],
-  digest: null,
   create: (core, { catalogReplicator }, { imageStorage }: { readonly imageStorage: ImageStorage }) => {
     const context = { ...core, catalogReplicator, imageStorage }
     const inventory = new ImageInventory(context)

@@ -69,6 +69,5 @@ export const invoicesModule = defineModule({
       return { invoice: invoice && omitRetainedBuyer(invoice) }
     },
   },
-  digest: null,
   create: (core) => ({ invoices: new InvoiceService(core) }),
 })

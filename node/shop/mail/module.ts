@@ -31,7 +31,6 @@ export const mailModule = defineModule({
     },
     load: ({ records }, { subject }) => ({ queuedMail: findQueuedMail(records, subject) }),
   },
-  digest: null,
   counters: {
     mail_attempts_total: 'E-mail deliveries that were attempted while this node was primary.',
     mail_attempts_failed_total: 'E-mail deliveries that failed.',

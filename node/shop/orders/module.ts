@@ -200,7 +200,6 @@ export const ordersModule = defineModule({
       return { order: { ...getOrderAtRevision(order, subjectVersion), ...personal } }
     },
   },
-  digest: ({ orders }) => [orders.state().count, orders.state().digest],
   counters: {
     orders_placed_total: 'Placed orders that this node applied.',
     orders_refused_total: 'Refused orders that this node applied.',

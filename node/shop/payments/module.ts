@@ -131,7 +131,6 @@ export const paymentsModule = defineModule({
   }),
   rpcs: [connectionRpc],
   commands: paymentCommands,
-  digest: null,
   counters: {
     payment_requests_total: 'Requests that this node made to payment providers.',
     payment_requests_failed_total: 'Requests to payment providers that failed.',

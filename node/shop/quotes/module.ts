@@ -24,6 +24,5 @@ export const quotesModule = defineModule({
     },
     load: ({ pricing }) => ({ checkoutSettings: pricing.settings().value }),
   },
-  digest: null,
   create: (core, { settings, discounts }) => ({ quotes: new QuoteService(core, settings, discounts) }),
 })

@@ -49,7 +49,5 @@ export const recordsModule = defineModule({
   rows: ({ connection }) => ({ records: new RecordsTable(connection) }),
   changes: [recordChanges],
   commands: [writeRecords],
-  // The scrubber compares the rows.
-  digest: ({ records }) => records.newestIndex() || undefined,
   create: (core) => ({ records: new RecordService(core) }),
 })

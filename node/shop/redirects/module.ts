@@ -27,6 +27,5 @@ export const redirectsModule = defineModule({
   rpcs: [brokenLinksRpc],
   commands: [putRedirect, deleteRedirect, importRedirects],
   observe: observeRenames,
-  digest: null,
   create: (core) => ({ redirects: new RedirectService(core), brokenLinks: new BrokenLinkService(core) }),
 })

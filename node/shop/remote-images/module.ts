@@ -50,7 +50,6 @@ export const remoteImagesModule = defineModule({
   ],
   rows: (database) => ({ remoteImages: new RemoteImageTable(database) }),
   commands: [startCopying, scanRequests, recordResults, abandonHost, rewriteProducts],
-  digest: null,
   counters: {
     remote_image_attempts_total: 'Attempts to copy a remote image that this node made as primary.',
     remote_image_attempts_failed_total: 'Attempts to copy a remote image that failed.',

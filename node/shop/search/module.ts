@@ -27,7 +27,6 @@ export const searchModule = defineModule({
       facets: new ProductFacetCounts(columns, ranking),
     }
   },
-  digest: null,
   create: (core, { settings }, { cacheStorage }: { readonly cacheStorage: CacheStorage }) => ({
     search: new SearchService(core, settings, cacheStorage),
   }),

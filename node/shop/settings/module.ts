@@ -10,6 +10,5 @@ export const settingsModule = defineModule({
   needs: [recordsModule],
   migrations: { shop: settingMigrations },
   rows: (_database, { records }) => ({ settings: new SettingsTable(records) }),
-  digest: null,
   create: (_core, { records }) => ({ settings: new SettingsService(records) }),
 })

@@ -8,6 +8,5 @@ export const staffOrdersModule = defineModule({
   name: 'staff-orders',
   needs: [ordersModule],
   commands: [createOrder, editOrder, requestPayment, setPaymentMethod],
-  digest: null,
   create: (core) => ({ staffOrders: new StaffOrderService(core) }),
 })

@@ -10,7 +10,6 @@ import { SessionUses } from './sessions.ts'
 export const staffModule = defineModule({
   name: 'staff',
   needs: [recordsModule, settingsModule, accountsModule],
-  digest: null,
   create: (core, { records, settings, users }) => ({
     people: new People(core, { records, settings, users }),
     apiKeys: new ApiKeys(core, records),

@@ -65,6 +65,5 @@ export const stockModule = defineModule({
       return { ...(soldOut.length > 0 && { soldOut }), ...(backordered.length > 0 && { backordered }) }
     },
   },
-  digest: ({ availability }) => availability.newestIndex(),
   create: (core, { catalog }) => ({ stock: new StockService(core, catalog) }),
 })

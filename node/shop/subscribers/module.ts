@@ -44,6 +44,5 @@ export const subscribersModule = defineModule({
     },
     load: ({ subscribers }, { subject }) => ({ subscriber: subscribers.get(subject) }),
   },
-  digest: null,
   create: (core) => ({ subscribers: new SubscriberService(core) }),
 })

@@ -9,6 +9,5 @@ import { ThemeService } from './themes.ts'
 export const themeModule = defineModule({
   name: 'theme',
   needs: [recordsModule, settingsModule, collectionsModule, contentModule],
-  digest: null,
   create: (_core, { records, settings }) => ({ themes: new ThemeService(records, settings) }),
 })

@@ -16,7 +16,6 @@ export const webhooksModule = defineModule({
   rows: ({ connection, meta }) => ({ webhooks: new ProgressTable(connection, meta, 'webhook_progress') }),
   rpcs: [webhookReportRpc, webhookSenderRpcs.assign, webhookSenderRpcs.permit],
   commands: [saveProgress],
-  digest: null,
   counters: {
     webhook_attempts_total: 'Webhook deliveries that were attempted while this node was primary.',
     webhook_attempts_failed_total: 'Webhook deliveries that failed.',

@@ -59,7 +59,6 @@ export const withdrawalsModule = defineModule({
     },
     load: ({ withdrawals }, { subject }) => ({ withdrawal: withdrawals.get(subject) }),
   },
-  digest: null,
   eraseUser: ({ withdrawals }, user) => withdrawals.eraseOfAccount(user),
   create: (core, { orders }) => ({ withdrawals: new WithdrawalService(core, orders) }),
 })

@@ -58,7 +58,6 @@ const memosModule = defineModule({
   },
   rows: ({ connection }): Rows => ({ memos: connection }),
   commands: [add, pinAll].filter(({ level }) => level <= featureLevel),
-  digest: ({ memos }) => memos.numbers('SELECT id FROM memos'),
   create({ log, stores, nodeConfig }) {
     const countMemos = (where: string) =>
       stores.shop.memos.numbers(`SELECT id FROM memos WHERE ${where}`).length

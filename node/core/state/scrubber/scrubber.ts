@@ -5,7 +5,7 @@
  */
 
 import type { Environment } from '../../../util/environment.ts'
-import { ignoreExpected } from '../../../util/errors.ts'
+import { ignoreExpected, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
 import type { CatalogHooks } from '../../catalog-hooks.ts'
@@ -14,6 +14,7 @@ import type { RaftDriver } from '../../log/driver.ts'
 import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
 import { isMajority } from '../../raft/quorum.ts'
+import type { Applier } from '../applier.ts'
 import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { RowKey } from './ranges.ts'
@@ -47,7 +48,8 @@ type ScrubberOptions = Environment & {
   failureDetector: { alive(member: MemberId): boolean }
   draining: { acceptsUsers(member: MemberId): boolean }
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
-  raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
+  raftDriver: Pick<RaftDriver, 'appliedIndex' | 'halt' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
+  applier: Pick<Applier, 'failed'>
   /**
    * Callbacks that report corrupt rows to the catalog module, which repairs them if this node is a non-voter.
    */
@@ -71,12 +73,14 @@ export class Scrubber {
    */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
+  #entryFailedAtMs = Number.NEGATIVE_INFINITY
   /** The checks whose last run found corruption that could not be repaired. */
   readonly #unrepaired = new Set<'rows' | 'files'>()
 
   constructor(options: ScrubberOptions) {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
+    options.applier.failed.on((reason) => this.#onEntryFailed(reason))
     options.rpc.handle(scrubRangeRpc, async (_from, request) => {
       await this.#prefetch(request)
       return { sample: this.#sample(request) }
@@ -129,6 +133,22 @@ export class Scrubber {
   lacksWitnesses(): boolean {
     const { primaryTracker } = this.#options
     return primaryTracker.followsLog() && primaryTracker.voters().length < 3
+  }
+
+  /**
+   * Halts a node that can't store a log entry, and requests a snapshot unless that has happened recently. The
+   * halt ends with a restart, because another release may be able to store the entry.
+   */
+  #onEntryFailed(reason: string): void {
+    const { clock, logger, metrics, raftDriver } = this.#options
+    const repair = clock.monotonicMs() - this.#entryFailedAtMs >= repairCooldownMs
+    this.#entryFailedAtMs = clock.monotonicMs()
+    metrics.add('state_divergences_total')
+    const next = repair
+      ? 'a snapshot replaces it'
+      : 'it failed again after a repair; restart the node to retry'
+    logger.error({ repair }, `${reason}; nothing more is applied; ${next}`)
+    raftDriver.halt(reason, { repair })
   }
 
   #setUnrepaired(check: 'rows' | 'files', isDamaged: boolean): void {
@@ -214,7 +234,7 @@ export class Scrubber {
 
   /**
    * Compares one range with the voters. Returns null if no majority responds or scrubbing is no longer
-   * possible.
+   * possible. Skips the rest of the table if the majority is missing because a voter refuses the range.
    */
   async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
     const { clock, random, selfId, shop, primaryTracker } = this.#options
@@ -226,11 +246,14 @@ export class Scrubber {
       const { digest, next } = shop.ranges.read(request.table, request.after)
       const own = { position, digest }
       const ids = primaryTracker.voters()
+      const refusals = new Set<MemberId>()
       const samples = ids.map(
-        async (id) => [id, id === selfId ? own : await this.#request(id, request)] as const,
+        async (id) => [id, id === selfId ? own : await this.#request(id, request, refusals)] as const,
       )
       const voters = new Map(await Promise.all(samples))
-      if (clock.isStopped || !isMajority(ids, (id) => voters.get(id) !== null)) return null
+      if (clock.isStopped || !isMajority(ids, (id) => voters.get(id) !== null || refusals.has(id)))
+        return null
+      if (!isMajority(ids, (id) => voters.get(id) !== null)) return { verdict: 'unknown', next: null }
       rounds.push({ own, voters })
       const verdict = evaluateRange(rounds)
       // Before declaring the range corrupt, hash it again: a snapshot may have replaced the rows in the
@@ -242,11 +265,20 @@ export class Scrubber {
     }
   }
 
-  async #request(voter: MemberId, request: RangeRequest): Promise<Sample | null> {
+  /**
+   * Returns a voter's digest of a range, or null. Adds the voter to `refusals` if its release does not compare
+   * the table. For example, 1.0.0-rc.3 compares neither `members` nor `products`.
+   */
+  async #request(voter: MemberId, request: RangeRequest, refusals: Set<MemberId>): Promise<Sample | null> {
     const { rpc, failureDetector } = this.#options
     if (!failureDetector.alive(voter)) return null
-    const response = await rpc.tryRequest(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs })
-    return response?.sample ?? null
+    try {
+      return (await rpc.request(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs })).sample
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      if (error.code === 'invalid-request') refusals.add(voter)
+      return null
+    }
   }
 
   /**

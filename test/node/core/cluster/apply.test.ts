@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
@@ -162,11 +161,8 @@ test('a member’s weight survives its restart, and is reset when the operator s
   const shareOf = () => shop.shop.members.all()[1]?.weight
   const weigh = (weight: number, memberId = 'idn2') =>
     shop.run({ kind: 'member.weigh', id: id(memberId), weight })
-  const digest = () => shop.shop.transaction((tables) => computeStateDigest(tables))
-  const before = digest()
   expect(weigh(0.5).membersChanged).toBe(true)
   expect(shareOf()).toBe(0.5)
-  expect(digest() === before).toBe(false)
   expect(weigh(0.5).membersChanged).toBeUndefined()
   expect(shop.shop.members.all()[1]?.capacity).toBe(1)
   join(shop, 'n2', 'idn2', { p2p: 'elsewhere:1' })

@@ -18,7 +18,6 @@ function defineTally(name: string) {
     commands: [read],
     tables: {},
     meta: {},
-    digest: null,
     create: () => ({}),
   })
 }
@@ -42,7 +41,6 @@ test('a module whose command needs rows that it lacks does not type-check', () =
     commands: [read],
     tables: {},
     meta: {},
-    digest: null,
     create: () => ({}),
   })
   expectTypeOf(defineTally('one')).toExtend<Module>()

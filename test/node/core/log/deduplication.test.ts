@@ -43,7 +43,7 @@ function priced(amount: number): CommandBody {
 function later(shop: TestStateMachine, ms: number): void {
   shop.index += manyEntries
   shop.extraTimeMs += ms - manyEntries * 1_000
-  shop.run({ kind: 'state.check', claim: null }, 'c:later')
+  shop.run({ kind: 'state.check' }, 'c:later')
 }
 
 describe('a change with an idempotency key', () => {

@@ -15,7 +15,6 @@ test('an application rejects an RPC kind that is defined twice', () => {
     rpcs: [rpc('ping', schemas)],
     tables: {},
     meta: {},
-    digest: null,
     create: () => ({}),
   })
   expect(() => defineApplication({ featureLevel: 1, modules: [module] })).toThrow('ping is defined twice')

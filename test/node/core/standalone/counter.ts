@@ -58,7 +58,6 @@ const counterModule = defineModule({
   rows: (database) => ({ tallies: createTable(database) }),
   commands: [increment],
   changes: [counterChanges],
-  digest: ({ tallies }) => (tallies.newestIndex() === 0 ? undefined : tallies.since(0, 1_000)),
   create({ log, changes, stores }) {
     const { tallies } = stores.shop
     changes.replicate(counterChanges, tallies)

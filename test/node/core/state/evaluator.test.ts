@@ -48,7 +48,6 @@ function defineRelease(featureLevel: number, later: Migration[] = [], tables = {
       newest: new CachedMax(connection, 'SELECT max(id) AS max FROM notes'),
     }),
     commands: [runSql],
-    digest: null,
     create: () => ({}),
   })
   return defineApplication({ featureLevel, modules: [module] })

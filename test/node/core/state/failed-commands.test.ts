@@ -51,6 +51,19 @@ test('a voter that can’t store an entry gets a snapshot', async () => {
   expect(parts.raftDriver.halted).toBeNull()
 })
 
+test('a voter that can’t store an entry again soon after a snapshot stays halted', async () => {
+  const cluster = await stockedCluster(3)
+  cluster.mayLog = /can't be stored/
+  const { stores, parts } = cluster.hosts.find((host) => host !== cluster.primary)!
+  using _store = vi.spyOn(parts.shop.changesets, 'store').mockImplementation(throwBug)
+  const { id } = await sell(cluster)
+  await cluster.poll('it has the order', () => stores.shop.orders.get(id) !== null)
+  await sell(cluster)
+  await cluster.runFor(10_000)
+  expect(parts.raftDriver.halted).toContain("can't be stored")
+  expect(parts.metrics.value('state_divergences_total')).toBe(2)
+})
+
 test('a request that has ended two primaries reaches no third, and fails when they are back', async () => {
   const cluster = await stockedCluster(6)
   cluster.mayLog = /a command has failed/

@@ -10,9 +10,8 @@ import {
   type Declaration,
   type StorageDefinition,
 } from '../../../../node/core/state/layout.ts'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
-import { memoryStores, options } from '../../../fixtures/stores.ts'
+import { options } from '../../../fixtures/stores.ts'
 
 const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'
 
@@ -50,7 +49,6 @@ const totals = defineModule({
   meta: { total: 'voters' },
   rows: ({ meta }) => ({ totals: meta }),
   localRows: ({ meta }) => ({ totals: meta }),
-  digest: (rows) => rows.totals.get<number | undefined>('total', undefined),
   create: () => ({}),
 })
 
@@ -65,14 +63,6 @@ test('only declared keys of meta can be written', () => {
   shop.totals.set('total', 1)
   expect(() => shop.totals.set('other', 1)).toThrow('no module declares the meta key other')
   expect(() => local.totals.set('total', 1)).toThrow('no module declares the meta key total')
-})
-
-test('a new module changes the state digest only once it has rows', () => {
-  const { shop } = openShopWithTotals()
-  const before = computeStateDigest(memoryStores().shop)
-  expect(computeStateDigest(shop)).toBe(before)
-  shop.totals.set('total', 1)
-  expect(computeStateDigest(shop)).not.toBe(before)
 })
 
 test.for<[string, (each: Declaration) => boolean, string]>([
@@ -94,7 +84,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'does not scrub',
     ({ scrub }) => scrub === false,
-    `catalog_versions command_results idempotency_results former_variants members products
+    `catalog_versions command_results idempotency_results former_variants products
      accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms
      orders_digest state_digests generations log_checksum replay_barrier`,
   ],

@@ -9,8 +9,8 @@ import { expect, test, vi } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { LocalDatabase } from '../../../../node/core/state/local.ts'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { appendCommands, applyLog } from '../../../fixtures/log-entries.ts'
+import { hashReplicatedRows } from '../../../fixtures/replicated-rows.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import {
   memberJoin,
@@ -44,7 +44,7 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
   const flushedBytes = statSync(writeAheadLog(directory)).size
   for (let index = 21; index <= 40; index += 1) changeProduct(stores, index)
   const writtenBytes = statSync(writeAheadLog(directory)).size
-  const digest = computeStateDigest(stores.shop)
+  const digest = hashReplicatedRows(stores.shop)
   const found = new Set<number>()
   for (let part = 0; part <= 10; part += 1) {
     const image = join(temporaryDirectory(), 'n1')
@@ -57,7 +57,7 @@ test('wherever the WAL is truncated, the rows are consistent and the log replays
     expect(after.shop.versions.current().version).toBe(index - 1)
     found.add(index)
     applyLog(after)
-    expect(computeStateDigest(after.shop)).toBe(digest)
+    expect(hashReplicatedRows(after.shop)).toBe(digest)
     after.close()
   }
   stores.close()

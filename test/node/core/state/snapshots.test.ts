@@ -8,7 +8,6 @@ import {
   decompressBlocks,
 } from '../../../../node/core/state/snapshots/format.ts'
 import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
@@ -232,7 +231,7 @@ function defineRuleTests(makeFrom: () => StorageBackend, makeTo: () => StorageBa
       tables.members.setVersion(30)
     })
     await copySnapshot(from.stores.shop, to.shop, 'full')
-    expect(to.shop.transaction(computeStateDigest)).toBe(from.stores.shop.transaction(computeStateDigest))
+    expect(to.shop.members.all()).toEqual(from.stores.shop.members.all())
     expect(to.shop.members.version()).toBe(1)
   })
 

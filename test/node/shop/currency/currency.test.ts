@@ -1,7 +1,6 @@
 /** A shop's currency and its digits are fixed when the cluster is created. */
 
 import { expect, onTestFinished, test } from 'vitest'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { checkCurrencyFlag, findIsoCurrency } from '../../../../node/util/currencies.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { newCluster, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -51,9 +50,7 @@ test('a shop keeps its stored digits after ISO changes them, also restored with 
   const cluster = await startCluster({ nodes: 1, nodeConfig })
   const [host] = cluster.hosts as [Host]
   const { shop } = host.running.stores
-  const digestWithIsoDigits = computeStateDigest(shop)
   shop.transaction((tables) => tables.currency.set({ code: 'PKR', digits: 0 }))
-  expect(computeStateDigest(shop)).not.toBe(digestWithIsoDigits)
   const restored = await restoredCluster(await cluster.run(takeBackup(host)), { eligible: 2, nodeConfig })
   expect(listCurrencies(restored)).toEqual(rupees(0, 3))
 })

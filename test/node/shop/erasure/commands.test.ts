@@ -124,7 +124,6 @@ test('erasing an account calls the eraseUser hook of a later module', () => {
     name: 'later',
     tables: {},
     meta: {},
-    digest: null,
     eraseUser: (_rows, id) => void erased.push(id),
     create: () => ({}),
   })

@@ -4,11 +4,11 @@
 
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/types.ts'
-import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { placeOrder } from '../../../../node/shop/orders/commands.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderId, UserId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { hashReplicatedRows } from '../../../fixtures/replicated-rows.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { intent, orderId } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -76,7 +76,7 @@ test('staff erase exactly the account, its guests and guest orders, including on
       expect(node.users.isRevoked({ id: 'any', user: one, since: 0 })).toBe(true)
   await cluster.runFor(30_000)
   expect(
-    new Set(cluster.voters().map((name) => computeStateDigest(cluster.host(name).stores.shop))).size,
+    new Set(cluster.voters().map((name) => hashReplicatedRows(cluster.host(name).stores.shop))).size,
   ).toBe(1)
 })
 

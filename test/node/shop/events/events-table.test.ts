@@ -60,7 +60,6 @@ test('a node does not start if a module can append a type that none declares', (
     tables: {},
     meta: {},
     rows: (_database, { events }) => ({ appendReview: events.createAppender(['review.created']) }),
-    digest: null,
     create: () => ({}),
   })
   const application = defineApplication({ featureLevel: 1, modules: [eventsModule, reviews] })

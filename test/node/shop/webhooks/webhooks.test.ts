@@ -129,7 +129,6 @@ test('an idle shop writes no checkpoints to the log', async () => {
   const { parts } = shop.cluster.up[0] as Host
   const before = parts.raftDriver.appliedIndex
   await shop.cluster.runFor(60_000)
-  // Periodic consistency checks add a few entries.
   expect(parts.raftDriver.appliedIndex - before).toBeLessThan(5)
 })
 

@@ -63,6 +63,7 @@ test.for([
   ['sold', 'DELETE FROM sold'],
   ['order_hours', 'UPDATE order_hours SET total = total + 64'],
   ['erased_accounts', "INSERT INTO erased_accounts VALUES ('a0', 1)"],
+  ['members', `UPDATE members SET json = replace(json, '"capacity":1', '"capacity":3')`],
   ['meta', "UPDATE meta SET value = '0' WHERE key = 'order_number'"],
 ] as const)('a voter with damage in %s stops serving, and is repaired', async ([table, sql]) => {
   const { cluster, primary, others } = await openShop()
@@ -127,6 +128,55 @@ test('without a majority no node is repaired, and an error is logged', async () 
       .view()
       .condition.troubles.some(({ kind, nodes }) => kind === 'damaged' && nodes.length === 2),
   )
+})
+
+test('two voters report a difference between their rows, and both keep their rows', async () => {
+  const { cluster, primary, others } = await openShop(2)
+  cluster.mayLog = /no majority agrees/
+  await cluster.waitFor('there are two voters', () => cluster.voters().length === 2)
+  const intact = readRows(primary, 'order_contacts')
+  damage(others[0], "UPDATE order_contacts SET note = 'Ring twicd'")
+  await cluster.poll('the status names both', () =>
+    primary.api.cluster
+      .view()
+      .condition.troubles.some(({ kind, nodes }) => kind === 'damaged' && nodes.length === 2),
+  )
+  expect(cluster.hosts.map(isHalted)).toEqual([false, false])
+  expect(readRows(primary, 'order_contacts')).toEqual(intact)
+})
+
+test('a halted voter still votes, but does not become primary', async () => {
+  const { cluster, primary, others } = await openShop()
+  others[0].parts.raftDriver.haltDiverged('for the test', { repair: false })
+  await cluster.runFor(1_000)
+  // Packets are dropped, not refused, so only a timeout ends the halted voter's leader stickiness.
+  primary.kill({ dark: true })
+  await cluster.waitFor('there is a primary', () => cluster.primary !== null)
+  expect(cluster.primary).toBe(others[1])
+})
+
+test('a halted voter stays halted after a restart, and then installs a snapshot', async () => {
+  const { cluster, others } = await openShop()
+  const [victim] = others
+  victim.parts.raftDriver.haltDiverged('for the test', { repair: false })
+  victim.kill()
+  victim.start()
+  expect(isHalted(victim)).toBe(true)
+  await cluster.waitFor('it is repaired', () => !isHalted(victim))
+})
+
+test('a table that the voters of an older release do not compare is skipped', async () => {
+  const { cluster, primary, others } = await openShop()
+  const [victim, other] = others
+  for (const { ranges } of [primary.stores.shop, other.stores.shop]) {
+    const [tables, read] = [ranges.tables(), ranges.read.bind(ranges)]
+    ranges.tables = () => tables.filter((name) => name !== 'members')
+    ranges.read = (name, after) => read(name === 'members' ? 'unknown' : name, after)
+  }
+  // Tables are compared in alphabetical order, so the pass must get past `members` to find this.
+  damage(victim, wrongTotal)
+  await cluster.waitFor('it halts', () => isHalted(victim))
+  await cluster.waitFor('it is repaired', () => !isHalted(victim))
 })
 
 test('a non-voter with a wrong price installs a catalog snapshot', async () => {

@@ -118,11 +118,12 @@ export function claimDirectory(directory: string): void {
 export function checkFormat(directory: string): void {
   if (readRecord(directory) === null) return
   for (const entry of readdirSync(directory).filter((name) => /^n\d+$/.test(name))) {
-    const refusal = findDirectoryRefusal(
-      join(directory, entry),
-      'pass another --data, or delete the shop with up --fresh',
-    )
-    if (refusal !== null) throw new StorageError(directory, refusal)
+    const refusal = findDirectoryRefusal(join(directory, entry))
+    if (refusal !== null)
+      throw new StorageError(
+        directory,
+        `${refusal.replace(/\.?$/, '.')} To start afresh, pass another --data, or delete the shop with up --fresh`,
+      )
   }
 }
 

@@ -5,12 +5,38 @@
  */
 
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { openMemory } from '../../node/core/sqlite/open.ts'
+import { application } from '../../node/modules.ts'
+import { closing } from '../../node/util/closing.ts'
+import { extractShopDatabase } from '../fixtures/backups.ts'
 import { addChanges, exchange, openShopAt, readRecording, restoredAtMs } from './backups/exchanges.ts'
-import { releases } from './releases.ts'
+import { refusedReleases, releases } from './releases.ts'
 
-test.for(releases)('a backup file of $version restores with everything that it held', async ({ version }) => {
-  const { path, exchanges } = readRecording(version)
+const recordings = [
+  ...releases.map(({ version }) => ({ version, file: `${version}.backup` })),
+  // 1.0.0-rc.3 does not rewrite the rows of a shop that began earlier, so their readers have to stay.
+  ...refusedReleases.map(({ version }) => ({ version, file: `${version}.migrated.backup` })),
+].map((recording) => ({ ...recording, path: join(import.meta.dirname, 'backups', recording.file) }))
+
+/** Returns the schema of a migrated `shop.db` without comments and white space, and its migrations. */
+function readSchema(bytes?: Uint8Array) {
+  using shop = closing(openMemory('shop.db', application.layout.schemas.shop, bytes))
+  const sql = 'SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY name'
+  const statements = shop.prepare<[], string>(sql).pluck().all()
+  return {
+    statements: statements.map((statement) => statement.replaceAll(/--.*|\s/g, '')),
+    migrations: shop.prepare('SELECT * FROM migrations').all(),
+  }
+}
+
+test.for(recordings)('$file is migrated to the schema of a new shop', ({ path }) => {
+  expect(readSchema(extractShopDatabase(readFileSync(path)))).toEqual(readSchema())
+})
+
+test.for(recordings)('$file restores with everything that it held', async ({ version, path }) => {
+  const { exchanges } = readRecording(version)
   await using shop = await openShopAt(restoredAtMs, readFileSync(path))
   for (const recorded of exchanges) {
     const { status, body } = await exchange(shop.fetch, recorded)

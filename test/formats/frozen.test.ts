@@ -11,14 +11,7 @@ import { peerProtocol } from '../../node/core/network/handshake.ts'
 import { formatVersion } from '../../node/core/sqlite/format.ts'
 import { needs } from '../harness/requirements.ts'
 import { root } from '../repository/sources.ts'
-import {
-  compatibleRelease,
-  frozenReleases,
-  history,
-  readReleased,
-  releases,
-  type Release,
-} from './releases.ts'
+import { compatibleRelease, history, readReleased, releases, type Release } from './releases.ts'
 
 type Json = { readonly [key: string]: unknown }
 
@@ -78,44 +71,36 @@ test.for([
   expect(passing.map(([name]) => name)).toEqual(allowed)
 })
 
-/** The lists among the settings of 1.0.0-rc.1. A migration makes them records, as `backups.test.ts` shows. */
-const migratedLists = [
-  'api-key-uses',
-  'api-keys',
-  'collections',
-  'join-tokens',
-  'pages',
-  'snippets (divisible)',
-  'staff.properties.people',
-  'staff.required.1',
-  'staff.required.2',
-  'webhooks',
-]
+/**
+ * The modules whose migrations of `shop.db` through 1.0.0-rc.3 became a `baseline`. `backups.test.ts` shows
+ * that a baseline creates the tables that those migrations did.
+ */
+const replacedByBaseline =
+  /^shop\.db (core|customers|orders|payments|remote-images|settings|withdrawals) \d+\.digest$/
 
 describe.for(releases)('for the backup files of $version', (release) => {
   test('no migration has changed', needs(history), () => {
-    expect(compare(release, 'migrations', () => growth.none)).toEqual([])
+    const changes = compare(release, 'migrations', () => growth.none)
+    const isExcused = (path: string): boolean =>
+      release.version === '1.0.0-rc.3' && replacedByBaseline.test(path)
+    expect(changes.filter((path) => !isExcused(path))).toEqual([])
   })
 
-  const hasRecords = release.version !== '1.0.0-rc.1'
-  const names = ['settings', 'backup', ...(hasRecords ? ['records'] : [])]
-
-  test.for(names)('the formats in %s.txt have only grown', needs(history), (name) => {
-    const changes = compare(release, name, (key) =>
-      key.endsWith('(divisible)') ? growth.choices : growth.fields,
-    )
-    // A beacon was a heartbeat beside the backup files, which no restore needs.
-    const breaking = changes.filter((change) => change !== 'beacon')
-    expect(breaking.sort()).toEqual(name === 'settings' && !hasRecords ? migratedLists : [])
-  })
+  test.for(['settings', 'backup', 'records'])(
+    'the formats in %s.txt have only grown',
+    needs(history),
+    (name) => {
+      const mayGrow = (key: string) => (key.endsWith('(divisible)') ? growth.choices : growth.fields)
+      expect(compare(release, name, mayGrow)).toEqual([])
+    },
+  )
 })
 
-describe.for(frozenReleases)('for the data directories and the log of $version', (release) => {
+describe.for(releases)('for the data directories and the log of $version', (release) => {
   test('the format is the same, and that of log entries has only grown', needs(history), () => {
     expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
       `formatVersion = ${formatVersion}\n`,
     )
-    // 1.0.0-rc.2 has no such format, because its log holds commands.
     const changes = compare(release, 'commands', () => growth.fields)
     expect(changes.filter((path) => path.startsWith('(entry)'))).toEqual([])
   })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
 import { logSchema } from '../../node/core/log/schema.ts'
-import { formatVersion, oldestBackupVersion } from '../../node/core/sqlite/format.ts'
+import { formatVersion } from '../../node/core/sqlite/format.ts'
 import { openStores } from '../../node/core/state/databases.ts'
 import { openForRecovery } from '../../node/core/state/recovery.ts'
 import { openForRestore } from '../../node/core/state/restore.ts'
@@ -15,9 +15,9 @@ import { newRecord, withMoreNodes, writeRecord } from '../../scripts/cluster/dir
 import { options, temporaryDirectory } from '../fixtures/stores.ts'
 import { runProgram } from '../harness/run-program.ts'
 import { root } from '../repository/sources.ts'
+import { readRecording } from './backups/exchanges.ts'
 
-const refusal = /is older than .* nothing was changed; commit [0-9a-f]{8} reads it\. To start afresh, \w/
-const steps = /written by 1\.0\.0-rc\.1, and nothing was changed\. To keep the shop, .* `souk backup FILE`/
+const refusal = /from 1\.0\.0-rc\.2 or earlier, .* nothing was changed\. .* with 1\.0\.0-rc\.3 .* first/
 
 /** Writes the files of a killed node. Its header reaches `log.db` itself only with a checkpoint. */
 function writeOlderNode(directory: string, userVersion: number, hasCheckpoint: boolean): void {
@@ -42,24 +42,63 @@ function readTree(directory: string): Record<string, string> {
   )
 }
 
+/**
+ * Writes the files of a node whose `shop.db` has had the first `version` migrations of the core. 1.0.0-rc.2
+ * had one. A killed node has that row only in its WAL, and `versionBefore` in the database itself.
+ */
+function writeNode(directory: string, state: 'stopped' | 'killed', version: number, versionBefore = 2): void {
+  const live = temporaryDirectory()
+  openStores(live, options()).close()
+  using shop = closing(new Database(join(live, 'shop.db')))
+  const setVersion = shop.prepare("UPDATE migrations SET version = ? WHERE module = 'core'")
+  setVersion.run(versionBefore)
+  shop.pragma('journal_mode = WAL')
+  setVersion.run(version)
+  if (state === 'stopped') shop.close()
+  cpSync(live, directory, { recursive: true })
+}
+
+function expectRefusal(directory: string): void {
+  expect(() => openStores(directory, options())).toThrow(refusal)
+  expect(() => openForRecovery(application, directory)).toThrow(refusal)
+  expect(() => openForRestore(application, directory, options().createIdentity(), [])).toThrow(refusal)
+}
+
 test.for([
-  [2, true, refusal],
-  [0x2_0003, true, refusal],
-  [0x2_0003, false, refusal],
-  [oldestBackupVersion - 1, true, refusal],
-  [oldestBackupVersion, true, steps],
+  [2, true],
+  [0x2_0003, true],
+  [0x2_0003, false],
+  // 1.0.0-rc.1
+  [109, true],
 ] as const)(
   'a node, a recovery and a restore refuse user_version %i (checkpoint: %s)',
-  ([version, hasCheckpoint, message]) => {
+  ([version, hasCheckpoint]) => {
     const directory = temporaryDirectory()
     writeOlderNode(directory, version, hasCheckpoint)
     const before = readTree(directory)
-    expect(() => openStores(directory, options())).toThrow(message)
-    expect(() => openForRecovery(application, directory)).toThrow(message)
-    expect(() => openForRestore(application, directory, options().createIdentity(), [])).toThrow(message)
+    expectRefusal(directory)
     expect(readTree(directory)).toEqual(before)
   },
 )
+
+test.for(['stopped', 'killed'] as const)(
+  'a node, a recovery and a restore refuse a %s node of 1.0.0-rc.2',
+  (state) => {
+    const directory = temporaryDirectory()
+    writeNode(directory, state, 1)
+    const before = readTree(directory)
+    expectRefusal(directory)
+    // Every first reader of a WAL rebuilds this index of it.
+    const index = state === 'killed' && { [join(directory, 'shop.db-shm')]: expect.any(String) }
+    expect(readTree(directory)).toEqual({ ...before, ...index })
+  },
+)
+
+test('a node starts if the migrations of 1.0.0-rc.3 are only in its WAL', () => {
+  const directory = temporaryDirectory()
+  writeNode(directory, 'killed', 2, 1)
+  expect(() => openStores(directory, options()).close()).not.toThrow()
+})
 
 test('a node that was killed before its first checkpoint is not taken for an older one', () => {
   const live = temporaryDirectory()
@@ -69,13 +108,16 @@ test('a node that was killed before its first checkpoint is not taken for an old
   expect(() => openStores(copy, options()).close()).not.toThrow()
 })
 
+const readBackup = (version: string): Buffer => readFileSync(readRecording(version).path)
+
 test.for([
-  [oldestBackupVersion - 1, refusal],
-  [formatVersion + 1, /is newer than this release/],
-] as const)('a backup of format %i is refused before a directory is created', async ([version, message]) => {
+  ['1.0.0-rc.1', readBackup('1.0.0-rc.1'), refusal],
+  ['1.0.0-rc.2', readBackup('1.0.0-rc.2'), refusal],
+  ['a newer format', Buffer.of(...Buffer.from('soukbak'), formatVersion + 1), /is newer than this release/],
+] as const)('a backup of %s is refused, and leaves no directory', async ([, bytes, message]) => {
   const directory = temporaryDirectory()
   const file = join(directory, 'shop.backup')
-  writeFileSync(file, Buffer.of(...Buffer.from('soukbak'), version))
+  writeFileSync(file, bytes)
   const before = readTree(directory)
   const outcome = await runProgram(join(root, 'scripts/souk'), [
     'restore',

@@ -15,19 +15,21 @@ export type Release = { readonly version: string; readonly commit: string }
 
 const headings = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/^## \d.*$/gm) ?? []
 
-/**
- * All releases since 1.0.0-rc.1, newest first. This tree restores their backup files, so the migrations and
- * settings in those are frozen.
- */
-export const releases: readonly Release[] = headings.map((heading) => {
+/** All releases, newest first. */
+const allReleases: readonly Release[] = headings.map((heading) => {
   const [, version, commit] = /^## (\S+) \([\d-]+, ([0-9a-f]{8})\)$/.exec(heading) ?? []
   assert(version !== undefined && commit !== undefined, `expected "## VERSION (DATE, COMMIT)": ${heading}`)
   return { version, commit }
 })
+
+const isRefused = ({ version }: Release): boolean => /^1\.0\.0-rc\.[12]$/.test(version)
+
+/** The releases whose data this tree reads, so that their formats are frozen. The newest is first. */
+export const releases = allReleases.filter((release) => !isRefused(release))
 assert(releases.length > 0, 'CHANGELOG.md names no release')
 
-/** The releases whose data directories this tree opens too, newest first. */
-export const frozenReleases = releases.filter(({ version }) => version !== '1.0.0-rc.1')
+/** The releases whose data this tree reads only after 1.0.0-rc.3 has migrated it. The newest is first. */
+export const refusedReleases = allReleases.filter(isRefused)
 
 /** The release that must run in one cluster with this tree, or null: no candidate of 1.0.0 does. */
 export const compatibleRelease: Release | null =
@@ -36,7 +38,7 @@ export const compatibleRelease: Release | null =
 /** Requires the commits of all releases, which a shallow clone lacks. */
 export const history: Requirement = {
   name: 'the commits of the releases',
-  isMet: releases.every(
+  isMet: allReleases.every(
     ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0,
   ),
   remedy: 'git fetch --unshallow',

@@ -20,7 +20,7 @@ import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop = new RegExp(
-  String.raw`(schema|table-schemas|settings/migrations)\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
+  String.raw`(schema|table-schemas)\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
     '/(recover|recovery|(bucket-)?restore|open|renumbering|' +
     String.raw`integrity-thread|free-pages|(month|balance)-report)\.ts$`,
 )

@@ -11,17 +11,15 @@ import { generationsSchema } from '../../util/generations.ts'
 import { clusterIdSchema, incarnationIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { seePage } from '../../util/pages.ts'
-import { describeMove } from '../sqlite/format.ts'
+import { describeOldRelease } from '../sqlite/format.ts'
 
 /**
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also
  * supports the previous release's newest.
  */
 export const peerProtocol = { oldest: 17, newest: 17 } as const
-/** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
-const firstCandidateProtocol = 14
-/** The version of 1.0.0-rc.2, whose log carries commands instead of rows. */
-const secondCandidateProtocol = 16
+/** The version of 1.0.0-rc.3. */
+const firstSupportedProtocol = 17
 /** The most clusters that a fencing record names. */
 export const replacedClustersMax = 50
 
@@ -123,18 +121,8 @@ export function makeProof(
  */
 export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to: MemberId): void {
   const { protocol: newest, oldestProtocol: oldest } = proof
-  if (newest === firstCandidateProtocol)
-    throw new SoukError(
-      'conflict',
-      "the peer runs 1.0.0-rc.1, which can't be in one cluster with this release. " +
-        describeMove('run all its nodes'),
-    )
-  if (newest === secondCandidateProtocol)
-    throw new SoukError(
-      'conflict',
-      "the peer runs 1.0.0-rc.2, which can't be in one cluster with this release. " +
-        `Stop all nodes, install this release on each, and start them. ${seePage('upgrade-from-rc2')}`,
-    )
+  if (newest < firstSupportedProtocol)
+    throw new SoukError('conflict', `the peer is refused: ${describeOldRelease()}`)
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
     throw new SoukError(
       'conflict',

@@ -8,28 +8,10 @@ import { SoukError } from '../../util/errors.ts'
 import { seePage } from '../../util/pages.ts'
 
 /**
- * The format of a data directory, of a backup and of its log. It is frozen from 1.0.0-rc.2 on: a later
- * change is a migration.
+ * The format of a data directory, of a backup and of its log. It is frozen: a change is a migration.
+ * 1.0.0-rc.2 had the same number, so only the migrations that a file has had tell its data apart.
  */
 export const formatVersion = 111
-/**
- * The format of 1.0.0-rc.1. Every release restores its backups, and none reads its directories or its log.
- */
-export const oldestBackupVersion = 109
-/** The last commit that reads each format that no release had. */
-const lastCommits: { readonly [version: number]: string } = {
-  100: 'c9a528cd',
-  101: '2f8c3a0c',
-  102: 'ab15db18',
-  103: '988e2c6a',
-  104: '79dc14b2',
-  105: '39f9c072',
-  106: 'c17a4673',
-  107: 'fc4b9283',
-  108: '37a8f531',
-  110: 'd3f1fa34',
-}
-const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */
 const formatVersionMax = 0xffff
 
@@ -42,31 +24,21 @@ const header = {
   sizeBytes: 100,
 }
 
-/** Returns the steps that take a shop of 1.0.0-rc.1 to this release, beginning with `firstStep`. */
-export function describeMove(firstStep: string): string {
+/** Returns why data or a peer from before 1.0.0-rc.3 is refused, and what to do. It follows a subject. */
+export function describeOldRelease(): string {
   return (
-    `To keep the shop, ${firstStep} with 1.0.0-rc.1 (commit bcd842cd), run \`souk backup FILE\` there, ` +
-    'and restore FILE with this release into an empty data directory. ' +
-    seePage('upgrade-from-rc1')
+    'it is from 1.0.0-rc.2 or earlier, which this release does not support; nothing was changed. ' +
+    'Upgrade or restore the shop with 1.0.0-rc.3 (commit a9019989) first, and take a new backup there. ' +
+    seePage('upgrade-through-rc3')
   )
 }
 
-/**
- * Returns why a data directory of `version` can't be read, or null if it can. `restart` says how to start
- * without data that no backup can bring along.
- */
-export function findFormatRefusal(version: number, restart: string): string | null {
+/** Returns why data of the format `version` can't be read, or null if it can. */
+export function findFormatRefusal(version: number): string | null {
   if (version === formatVersion) return null
-  if (version === oldestBackupVersion)
-    return `it was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('run it')}`
   return version > formatVersion && version <= formatVersionMax
     ? `format ${version} is newer than this release supports (${formatVersion}); start a newer Souk`
-    : 'its format is older than this version of Souk reads, and nothing was changed; ' +
-        `commit ${lastCommits[version] ?? lastCommitBefore100} reads it. To start afresh, ${restart}`
-}
-
-function isBackupVersion(version: number): boolean {
-  return version >= oldestBackupVersion && version <= formatVersion
+    : describeOldRelease()
 }
 
 /**
@@ -74,23 +46,8 @@ function isBackupVersion(version: number): boolean {
  * @throws `invalid-request`
  */
 export function checkBackupVersion(version: number): void {
-  if (isBackupVersion(version)) return
-  const refusal = findFormatRefusal(version, 'create a new shop and import its catalog')
-  throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
-}
-
-/**
- * Yields the blocks of a backup's database with this release's format in the header. Migrations do the rest.
- */
-export function* adoptBackup(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
-  let isFirst = true
-  for (const block of blocks) {
-    const copy = isFirst && block.byteLength >= header.sizeBytes ? Buffer.from(block) : null
-    if (copy !== null && isBackupVersion(copy.readUInt32BE(header.userVersion)))
-      copy.writeUInt32BE(formatVersion, header.userVersion)
-    isFirst = false
-    yield copy ?? block
-  }
+  const refusal = findFormatRefusal(version)
+  if (refusal !== null) throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
 }
 
 /**

@@ -31,6 +31,22 @@ export const createMigrationsTable = `CREATE TABLE migrations (
   module TEXT PRIMARY KEY, version INTEGER NOT NULL, readable_since INTEGER NOT NULL
 ) WITHOUT ROWID`
 
+/**
+ * Returns a module's first migrations, as of 1.0.0-rc.3. `sql` creates the tables as they were then, and
+ * empty migrations stand for the steps that led there from earlier releases. They give a new file the same
+ * row in table `migrations` as a file of 1.0.0-rc.3 has, so that each release can use the other's files.
+ * Append a new migration after them.
+ */
+export function baseline(
+  { version, readableSince }: { readonly version: number; readonly readableSince: number },
+  sql: string,
+): Migration[] {
+  const skipped = Array.from({ length: version - 1 }, (_, index) =>
+    index + 2 <= readableSince ? '' : { additive: '' },
+  )
+  return [sql, ...skipped]
+}
+
 function readRows(database: Database.Database): Row[] {
   return database.prepare<[], Row>('SELECT * FROM migrations').all()
 }
@@ -38,6 +54,11 @@ function readRows(database: Database.Database): Row[] {
 /** Returns how many migrations a file has had. Every release that changes the schema increases the number. */
 export function countMigrations(connection: Connection): number {
   return connection.numbers('SELECT sum(version) FROM migrations')[0] ?? 0
+}
+
+/** Returns whether a file is older than a `baseline`, and so needs a migration that this release lacks. */
+export function predatesBaseline(database: Database.Database, migrations: Migrations): boolean {
+  return readRows(database).some(({ module, version }) => migrations[module]?.[version] === '')
 }
 
 /** Returns why a release with these migrations can't use the file, or null if it can. */

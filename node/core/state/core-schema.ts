@@ -1,3 +1,4 @@
+import { baseline } from '../sqlite/migrations.ts'
 import type { StorageDefinition } from './layout.ts'
 
 const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'
@@ -46,7 +47,9 @@ export const coreStorage: StorageDefinition = {
   },
   migrations: {
     shop: [
-      `${createMeta}
+      ...baseline(
+        { version: 2, readableSince: 2 },
+        `${createMeta}
       CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL,
         json TEXT NOT NULL) WITHOUT ROWID;
       CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
@@ -59,8 +62,7 @@ export const coreStorage: StorageDefinition = {
         number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL,
         json TEXT NOT NULL
       );`,
-      `DELETE FROM meta WHERE key = 'skipped_entries';
-      INSERT INTO meta SELECT 'replay_barrier', value ->> 'index' FROM meta WHERE key = 'applied';`,
+      ),
     ],
     local: [
       `${createMeta}

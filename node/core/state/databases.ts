@@ -13,7 +13,6 @@ import { markCleanlyClosed } from '../sqlite/clean-close.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Layout } from './layout.ts'
 import { LocalDatabase } from './local.ts'
-import { compactOldEntries, findOldEntryRefusal } from './old-entries.ts'
 import { ShopDatabase } from './shop.ts'
 import { StorageMonitor } from './storage-monitor.ts'
 import {
@@ -85,18 +84,12 @@ const remedy =
   "wipe this node's directory and let it join the cluster again as a new member. " +
   seePage('troubles/lost-disk')
 
-/**
- * Returns the application's layout, which then refuses a `shop.db` that needs another release. `getLog`
- * returns `log.db`, which is opened first.
- */
-export function withReleaseCheck({ layout, commands }: Application, getLog: () => Connection): Layout {
+/** Returns the application's layout, which then refuses a `shop.db` that needs a newer release. */
+export function withReleaseCheck({ layout, commands }: Application): Layout {
   const findRefusal = (database: Database.Database): string | null => {
     const sql = "SELECT value FROM meta WHERE key = 'cluster_level'"
     const json = database.prepare<[], string>(sql).pluck().get() ?? 'null'
-    return (
-      findLevelRefusal(commands.featureLevel, JSON.parse(json) as ClusterLevel | null) ??
-      findOldEntryRefusal(database, getLog())
-    )
+    return findLevelRefusal(commands.featureLevel, JSON.parse(json) as ClusterLevel | null)
   }
   return { ...layout, schemas: { ...layout.schemas, shop: { ...layout.schemas.shop, findRefusal } } }
 }
@@ -221,8 +214,7 @@ export function openStores<Modules extends readonly Module[]>(
   options: OpenOptions<Modules>,
 ): OpenedStores & StoresOf<Modules> {
   const { application } = options
-  let log: Connection
-  const layout = withReleaseCheck(application, () => log)
+  const layout = withReleaseCheck(application)
   const storage: StorageBackend =
     typeof location === 'string'
       ? new DirectoryStorage(layout, location)
@@ -231,8 +223,7 @@ export function openStores<Modules extends readonly Module[]>(
   if (isNew) storage.mark?.('creating')
   let shopWasRebuilt = false
   const openExisting = (name: StoreName): Connection => {
-    if (name === 'log') return (log = openRequired(storage, name))
-    if (name === 'local') return openRequired(storage, name)
+    if (name !== 'shop') return openRequired(storage, name)
     const shop = openShop(storage)
     shopWasRebuilt = shop === null
     return shop ?? storage.create('shop')
@@ -248,7 +239,6 @@ export function openStores<Modules extends readonly Module[]>(
     const staleReason = readStaleReason(connections)
     if (staleReason !== null) throw new StaleDataError(storage.title, staleReason)
     const stores = createStores(application, storage, connections, options.createIncarnationId())
-    compactOldEntries(stores)
     // A database that was rebuilt, or created before the node joined, has no cluster id yet.
     const { clusterId } = stores.log.identity()
     if (clusterId !== null) for (const store of [stores.shop, stores.local]) store.setClusterId(clusterId)

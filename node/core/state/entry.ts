@@ -7,6 +7,7 @@ import { compiled, text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { LogEntry } from '../raft/types.ts'
 import { changeTooLarge, changesetLengthMax, changesetSchema, type Changeset } from '../sqlite/changesets.ts'
+import { describeOldRelease } from '../sqlite/format.ts'
 
 /** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
 const entryVersion = 2
@@ -70,7 +71,7 @@ function compress(json: string): string {
  * @throws InvariantError if it has another format, or was computed for another position in the log.
  */
 export function decodeEntry({ index, term, data }: LogEntry): EntryData {
-  if (needsOldRules({ kind: 'command', data })) throw new InvariantError('only 1.0.0-rc.2 can apply it')
+  if (data.startsWith('{"v":1,')) throw new InvariantError(describeOldRelease())
   const entry = compiled(entryDataSchema).safeParse(tryParseJson(data)).data
   if (entry === undefined)
     throw new InvariantError('it has a format that this release does not read; run a newer release')
@@ -94,9 +95,4 @@ export function readChangeset({ rows }: EntryData): Changeset {
   if (typeof rows !== 'string') return rows
   const json = zstdDecompressSync(Buffer.from(rows, 'base64'), { maxOutputLength: decompressedSizeBytesMax })
   return compiled(changesetSchema).parse(JSON.parse(json.toString()))
-}
-
-/** Returns whether 1.0.0-rc.2 wrote an entry. Only the rules of that release can apply it. */
-export function needsOldRules({ kind, data }: Pick<LogEntry, 'kind' | 'data'>): boolean {
-  return kind === 'command' && data.startsWith('{"v":1,')
 }

@@ -38,17 +38,10 @@ export function openForRecovery<Modules extends readonly Module[]>(
   application: Application<Modules>,
   directory: string,
 ) {
-  let log: Connection
-  const storage = new DirectoryStorage(
-    withReleaseCheck(application, () => log),
-    directory,
-    'recover',
-  )
+  const storage = new DirectoryStorage(withReleaseCheck(application), directory, 'recover')
   const open = (name: StoreName): Connection => {
     if (!storage.has(name)) throw new StorageError(directory, `${name}.db is missing; recover another node`)
-    const connection = storage.open(name)
-    if (name === 'log') log = connection
-    return connection
+    return storage.open(name)
   }
   return connect(storage, open, (connections) => {
     const stores = createStores(application, storage, connections, null)

@@ -7,7 +7,6 @@ import { createNode } from '../log/node-row.ts'
 import type { Identity } from '../log/store.ts'
 import type { Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
-import { adoptBackup } from '../sqlite/format.ts'
 import { connect, createStores, type Stores, type StoreHandles, type StoresOf } from './databases.ts'
 import { deleteClusterRows } from './snapshots/copy.ts'
 import { DirectoryStorage, MemoryStorage, storeNames, type StoreName } from './storage.ts'
@@ -50,7 +49,7 @@ export function openForRestore<Modules extends readonly Module[]>(
   const files = directory === null ? null : claimForRestore(application, directory)
   const storage = files ?? new MemoryStorage(application.layout)
   const create = (name: StoreName): Connection =>
-    name === 'shop' ? storage.createFromBytes(name, adoptBackup(shopBytes)) : storage.create(name)
+    name === 'shop' ? storage.createFromBytes(name, shopBytes) : storage.create(name)
   return connect(storage, create, (connections) => {
     createNode(connections.log, memberId, privateKey)
     const stores = createStores(application, storage, connections, null)

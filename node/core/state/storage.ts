@@ -21,8 +21,10 @@ import { logSchema } from '../log/schema.ts'
 import { hasStaleWal } from '../sqlite/clean-close.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
-import { findFormatRefusal, readFormatVersion } from '../sqlite/format.ts'
+import { describeOldRelease, findFormatRefusal, readFormatVersion, readHeader } from '../sqlite/format.ts'
+import { predatesBaseline } from '../sqlite/migrations.ts'
 import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '../sqlite/open.ts'
+import { coreStorage } from './core-schema.ts'
 import { removeInStepsSync } from './large-files.ts'
 import type { Layout } from './layout.ts'
 import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
@@ -142,10 +144,9 @@ export function makeDirectory(path: string): void {
 
 /**
  * Returns why SQLite must not open the databases of a data directory, or null if it may: the directory mixes
- * the files of two copies, or has a format that this release can't use. It changes nothing in the directory.
- * `restart` says how to start without the data.
+ * the files of two copies, or has a format that this release can't use. It changes no data in the directory.
  */
-export function findDirectoryRefusal(directory: string, restart = 'move the directory aside'): string | null {
+export function findDirectoryRefusal(directory: string): string | null {
   // The files of an interrupted creation or restore are incomplete, and the next attempt deletes them.
   if (['creating', 'restoring'].some((marker) => existsSync(join(directory, marker)))) return null
   // An unusable database is never opened. It is set aside together with its WAL, or the node does not start.
@@ -161,7 +162,25 @@ export function findDirectoryRefusal(directory: string, restart = 'move the dire
       seePage('troubles/does-not-start')
     )
   const version = readFormatVersion(join(directory, 'log.db'), logSchema.applicationId)
-  return version === null ? null : findFormatRefusal(version, restart)
+  const refusal = version === null ? null : findFormatRefusal(version)
+  return refusal ?? (isFromOldRelease(join(directory, 'shop.db')) ? describeOldRelease() : null)
+}
+
+/**
+ * Returns whether 1.0.0-rc.3 has yet to migrate a `shop.db`. That may show only in the WAL, so SQLite has to
+ * read the file. If there is a WAL, SQLite rebuilds its index in `shop.db-shm`, which holds no data.
+ */
+function isFromOldRelease(path: string): boolean {
+  if (readHeader(path) === null) return false
+  try {
+    // On closing, a writable connection would move an existing WAL into the database, and a read-only
+    // connection would leave behind the empty WAL that it has created.
+    using shop = closing(new Database(path, { readonly: existsSync(`${path}-wal`) }))
+    return predatesBaseline(shop, { core: coreStorage.migrations!.shop! })
+  } catch {
+    // Opening the database reports the damage.
+    return false
+  }
 }
 
 /**

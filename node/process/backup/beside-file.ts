@@ -1,7 +1,6 @@
 /** Reads what the directory of a backup file knows about the time after the file was written. */
 
-import { readFileSync, readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { readFencingRecords } from '../../ops/backup/bucket/fencing.ts'
 import { plainSuffix } from '../../ops/backup/bucket/keys.ts'
 import { listBucket } from '../../ops/backup/bucket/listing.ts'
@@ -9,7 +8,6 @@ import { decodeObject, erasureSchema } from '../../ops/backup/bucket/objects.ts'
 import { BucketReader, listClusters } from '../../ops/backup/bucket/reader.ts'
 import type { RestorePorts } from '../../ops/backup/restore/restore.ts'
 import { closing } from '../../util/closing.ts'
-import { orderIdSchema, userIdSchema } from '../../util/id-schemas.ts'
 import type { ClusterId, OrderId, UserId } from '../../util/ids.ts'
 import type { BackupKey } from './backup-key.ts'
 import { DirectoryBucket, hasObjects } from './directory-bucket.ts'
@@ -18,27 +16,16 @@ import { encryptBucket } from './encrypted-bucket.ts'
 type Findings = Pick<RestorePorts, 'erased' | 'listReplaced'> & { readonly notes: readonly string[] }
 
 /**
- * Returns the ids that 1.0.0-rc.2 recorded as erased beside its backup files. Skips lines that a crash cut
- * short.
- */
-function readErasedIds(directory: string): (UserId | OrderId)[] {
-  const files = readdirSync(directory).filter((name) => /^erased-accounts-.+\.txt$/.test(name))
-  const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))
-  const idSchema = userIdSchema.or(orderIdSchema)
-  return lines.flatMap((line) => idSchema.safeParse(line).data ?? [])
-}
-
-/**
  * Returns the erasures that a restore of the file repeats, and the clusters that a takeover replaces. `notes`
  * tell the operator of erasures that can't be read.
  * @throws `storage-failed`
  */
 export async function readBesideFile(path: string, key: BackupKey | null): Promise<Findings> {
-  const erased = new Set(readErasedIds(dirname(path)))
-  if (!hasObjects(dirname(path))) return { erased: [...erased], notes: [] }
+  if (!hasObjects(dirname(path))) return { erased: [], notes: [] }
   using directory = closing(new DirectoryBucket(dirname(path)))
   const bucket = encryptBucket(directory, key)
   const { timelines } = await listBucket(bucket)
+  const erased = new Set<UserId | OrderId>()
   const notes: string[] = []
   for (const list of timelines.flatMap((timeline) => timeline.erased)) {
     // The file may be from before encryption was turned on, and so may the erasure.

@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import { baseline } from '../../core/sqlite/migrations.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { cartsModule } from '../carts/module.ts'
@@ -48,7 +49,9 @@ export const ordersModule = defineModule({
   ],
   migrations: {
     shop: [
-      `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries
+      ...baseline(
+        { version: 6, readableSince: 4 },
+        `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries
       -- refer to that index, and each index of orders implicitly ends with it.
       CREATE TABLE orders (
         log_index INTEGER PRIMARY KEY,
@@ -88,9 +91,7 @@ export const ordersModule = defineModule({
       CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TABLE order_hours (
         hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL,
-        unpaid INTEGER NOT NULL, unpaid_amount INTEGER NOT NULL,
-        shipped_unpaid INTEGER NOT NULL, shipped_unpaid_amount INTEGER NOT NULL,
-        refund_due INTEGER NOT NULL, refund_due_amount INTEGER NOT NULL, withheld INTEGER NOT NULL
+        withheld INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE TABLE payment_deadlines (
         "order" TEXT PRIMARY KEY,
@@ -103,57 +104,27 @@ export const ordersModule = defineModule({
         client TEXT NOT NULL, kind TEXT NOT NULL, item TEXT NOT NULL, count INTEGER NOT NULL,
         PRIMARY KEY (client, kind, item)
       ) WITHOUT ROWID;
-      CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
-        DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
-      END;`,
-      `CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
-        WHERE status IN ('shipped', 'cancelled', 'refunded')
-        AND (json_extract(json, '$.payment') = 'repayment-due'
-          OR instr(json_extract(json, '$.holds'), 'disputed')
-          OR instr(json_extract(json, '$.holds'), 'overshipped'));`,
-      `CREATE TABLE order_balances (
+      -- A null balance makes a report ask the ledger.
+      CREATE TABLE order_balances (
         log_index INTEGER PRIMARY KEY, placed_at TEXT NOT NULL, changed_at TEXT NOT NULL,
         status TEXT NOT NULL, balance INTEGER
       );
-      -- Only the plain cases are settled here. A null balance makes a report ask the ledger.
-      INSERT INTO order_balances SELECT log_index,
-        ifnull(json ->> '$.history[1].at', json ->> '$.history[0].at'),
-        json ->> '$.history[#-1].at', status,
-        CASE
-          WHEN EXISTS (SELECT 1 FROM json_each(json, '$.history') WHERE value ->> 'status'
-            NOT IN ('pending', 'placed', 'paid', 'shipped', 'partially-shipped', 'changed',
-              'cancelled', 'refused')
-            OR value ->> 'exchange' IS NOT NULL) THEN NULL
-          WHEN json ->> 'payment' = 'paid' THEN 0
-          WHEN json ->> 'payment' IS NULL THEN iif(status IN ('cancelled', 'refused'), 0, json ->> 'total')
-        END FROM orders;
-      ALTER TABLE order_hours DROP COLUMN unpaid;
-      ALTER TABLE order_hours DROP COLUMN unpaid_amount;
-      ALTER TABLE order_hours DROP COLUMN shipped_unpaid;
-      ALTER TABLE order_hours DROP COLUMN shipped_unpaid_amount;
-      ALTER TABLE order_hours DROP COLUMN refund_due;
-      ALTER TABLE order_hours DROP COLUMN refund_due_amount;`,
-      `DROP TRIGGER discount_uses_erased;`,
-      {
-        additive: `CREATE TABLE order_texts (
-          log_index INTEGER PRIMARY KEY, contact TEXT NOT NULL, details TEXT NOT NULL, goods TEXT NOT NULL
-        );
-        CREATE TABLE order_keys (
-          log_index INTEGER NOT NULL, word TEXT NOT NULL, is_mention INTEGER NOT NULL,
-          PRIMARY KEY (log_index, word)
-        ) WITHOUT ROWID;
-        CREATE INDEX order_keys_by_word ON order_keys (word, is_mention);
-        CREATE TABLE uninvoiced_orders (log_index INTEGER PRIMARY KEY);`,
-      },
-      {
-        additive: `DROP INDEX unresolved_orders;
-        CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
-          WHERE status IN ('shipped', 'cancelled', 'refunded')
-          AND (json_extract(json, '$.payment') = 'repayment-due'
-            OR instr(json_extract(json, '$.holds'), 'disputed')
-            OR instr(json_extract(json, '$.holds'), 'overshipped')
-            OR instr(json_extract(json, '$.holds'), 'possible-duplicate'));`,
-      },
+      CREATE TABLE order_texts (
+        log_index INTEGER PRIMARY KEY, contact TEXT NOT NULL, details TEXT NOT NULL, goods TEXT NOT NULL
+      );
+      CREATE TABLE order_keys (
+        log_index INTEGER NOT NULL, word TEXT NOT NULL, is_mention INTEGER NOT NULL,
+        PRIMARY KEY (log_index, word)
+      ) WITHOUT ROWID;
+      CREATE INDEX order_keys_by_word ON order_keys (word, is_mention);
+      CREATE TABLE uninvoiced_orders (log_index INTEGER PRIMARY KEY);
+      CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
+        WHERE status IN ('shipped', 'cancelled', 'refunded')
+        AND (json_extract(json, '$.payment') = 'repayment-due'
+          OR instr(json_extract(json, '$.holds'), 'disputed')
+          OR instr(json_extract(json, '$.holds'), 'overshipped')
+          OR instr(json_extract(json, '$.holds'), 'possible-duplicate'));`,
+      ),
     ],
     local: [
       `CREATE TABLE outbox (

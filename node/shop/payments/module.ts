@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import { baseline } from '../../core/sqlite/migrations.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { quotesModule } from '../quotes/module.ts'
@@ -29,34 +30,9 @@ export const paymentsModule = defineModule({
   jsonColumns: [{ table: 'payment_orders', column: 'json', schema: paymentRecordSchema }],
   migrations: {
     shop: [
-      `CREATE TABLE stripe_orders (
-        "order" TEXT PRIMARY KEY,
-        is_open INTEGER NOT NULL,
-        has_pending_refund INTEGER NOT NULL,
-        has_failed_refund INTEGER NOT NULL,
-        has_open_dispute INTEGER NOT NULL,
-        changed_ms INTEGER NOT NULL,
-        json TEXT NOT NULL
-      ) WITHOUT ROWID;
-      CREATE INDEX stripe_orders_open ON stripe_orders (is_open, "order", changed_ms) WHERE is_open = 1;
-      CREATE INDEX stripe_orders_pending ON stripe_orders (has_pending_refund, changed_ms)
-        WHERE has_pending_refund = 1;
-      CREATE INDEX stripe_orders_failed ON stripe_orders (has_failed_refund, changed_ms)
-        WHERE has_failed_refund = 1;
-      CREATE INDEX stripe_orders_disputed ON stripe_orders (has_open_dispute, changed_ms)
-        WHERE has_open_dispute = 1;
-      CREATE TABLE stripe_payments (id TEXT PRIMARY KEY, "order" TEXT NOT NULL) WITHOUT ROWID;
-      -- A settled payment stays, or the next primary would find it among Stripe's events again.
-      CREATE TABLE stripe_unmatched (
-        number INTEGER PRIMARY KEY,
-        payment TEXT NOT NULL UNIQUE,
-        session TEXT NOT NULL UNIQUE,
-        "order" TEXT NOT NULL,
-        amount INTEGER NOT NULL,
-        settled_by TEXT
-      );
-      CREATE INDEX stripe_unsettled ON stripe_unmatched (number) WHERE settled_by IS NULL;`,
-      `CREATE TABLE payment_orders (
+      ...baseline(
+        { version: 3, readableSince: 2 },
+        `CREATE TABLE payment_orders (
         "order" TEXT PRIMARY KEY,
         has_pending_refund INTEGER NOT NULL,
         has_failed_refund INTEGER NOT NULL,
@@ -98,31 +74,11 @@ export const paymentsModule = defineModule({
         settled_by TEXT
       );
       CREATE INDEX payment_unsettled ON payment_unmatched (number) WHERE settled_by IS NULL;
-      INSERT INTO payment_orders
-        SELECT "order", has_pending_refund, has_failed_refund, has_open_dispute, changed_ms,
-          json_set(old.json, '$.sessions', json((
-            SELECT json_group_array(
-              json_set(value, '$.gateway', 'stripe', '$.provider', 'Stripe') ORDER BY key
-            )
-            FROM json_each(old.json, '$.sessions')
-          )))
-        FROM stripe_orders AS old;
-      INSERT INTO payment_open SELECT "order", 'stripe', changed_ms FROM stripe_orders WHERE is_open = 1;
-      INSERT INTO payment_ids
-        SELECT 'stripe', id, "order", changed_ms FROM stripe_payments JOIN stripe_orders USING ("order");
-      INSERT INTO payment_unmatched
-        SELECT number, 'stripe', 'Stripe', payment, session, "order", amount, 1, settled_by
-        FROM stripe_unmatched;
-      DROP TABLE stripe_orders;
-      DROP TABLE stripe_payments;
-      DROP TABLE stripe_unmatched;
-      DELETE FROM meta WHERE key = 'stripe_catch_up_index';`,
-      {
-        additive: `CREATE INDEX payment_orders_awaiting_merchant ON payment_orders (changed_ms)
-          WHERE instr(json, '"turn":"merchant"');
-        CREATE INDEX payment_orders_in_test_mode ON payment_orders (changed_ms)
-          WHERE instr(json, '"isLive":false');`,
-      },
+      CREATE INDEX payment_orders_awaiting_merchant ON payment_orders (changed_ms)
+        WHERE instr(json, '"turn":"merchant"');
+      CREATE INDEX payment_orders_in_test_mode ON payment_orders (changed_ms)
+        WHERE instr(json, '"isLive":false');`,
+      ),
     ],
   },
   rows: ({ connection, meta }) => ({

@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import { baseline } from '../../core/sqlite/migrations.ts'
 import { imagesModule } from '../images/module.ts'
 import { abandonHost, recordResults, rewriteProducts, scanRequests, startCopying } from './commands.ts'
 import { ImageCopier } from './copier.ts'
@@ -14,7 +15,9 @@ export const remoteImagesModule = defineModule({
   meta: { remote_images: 'voters' },
   migrations: {
     shop: [
-      `CREATE TABLE remote_images (
+      ...baseline(
+        { version: 2, readableSince: 2 },
+        `CREATE TABLE remote_images (
         id INTEGER PRIMARY KEY,
         key TEXT NOT NULL UNIQUE,
         url TEXT NOT NULL,
@@ -35,11 +38,8 @@ export const remoteImagesModule = defineModule({
         PRIMARY KEY (handle, image)
       ) WITHOUT ROWID;
       CREATE INDEX remote_image_uses_by_image ON remote_image_uses (image, handle);
-      CREATE INDEX remote_image_uses_stale ON remote_image_uses (handle) WHERE is_stale = 1;
-      CREATE TRIGGER remote_image_uses_changed AFTER INSERT ON catalog_history BEGIN
-        UPDATE remote_image_uses SET is_stale = 1 WHERE handle = NEW.handle;
-      END;`,
-      `DROP TRIGGER remote_image_uses_changed;`,
+      CREATE INDEX remote_image_uses_stale ON remote_image_uses (handle) WHERE is_stale = 1;`,
+      ),
     ],
   },
   triggers: [

@@ -1,6 +1,6 @@
 import { defineModule } from '../../core/module.ts'
+import { baseline } from '../../core/sqlite/migrations.ts'
 import { recordsModule } from '../records/module.ts'
-import { settingMigrations } from './migrations.ts'
 import { SettingsTable } from './settings-table.ts'
 import { SettingsService } from './settings.ts'
 
@@ -8,7 +8,8 @@ import { SettingsService } from './settings.ts'
 export const settingsModule = defineModule({
   name: 'settings',
   needs: [recordsModule],
-  migrations: { shop: settingMigrations },
+  // The module once had a table. A file that records its migrations must not seem to be of a newer release.
+  migrations: { shop: baseline({ version: 2, readableSince: 2 }, '') },
   rows: (_database, { records }) => ({ settings: new SettingsTable(records) }),
   create: (_core, { records }) => ({ settings: new SettingsService(records) }),
 })

@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import { baseline } from '../../core/sqlite/migrations.ts'
 import { ordersModule } from '../orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalSchema } from './withdrawal.ts'
@@ -12,7 +13,9 @@ export const withdrawalsModule = defineModule({
   tables: { withdrawals: 'voters' },
   migrations: {
     shop: [
-      `CREATE TABLE withdrawals (
+      ...baseline(
+        { version: 2, readableSince: 2 },
+        `CREATE TABLE withdrawals (
         number INTEGER PRIMARY KEY,
         id TEXT NOT NULL UNIQUE,
         received_at_ms INTEGER NOT NULL,
@@ -32,12 +35,8 @@ export const withdrawalsModule = defineModule({
       CREATE INDEX withdrawals_by_email ON withdrawals (email_key, id);
       CREATE INDEX withdrawal_receipts ON withdrawals (receipt, received_at_ms) WHERE receipt != 'none';
       CREATE INDEX withdrawal_receipts_by_email ON withdrawals (email_key, receipt, received_at_ms)
-        WHERE receipt != 'none';
-      CREATE TRIGGER withdrawals_erased AFTER DELETE ON order_contacts BEGIN
-        UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL
-          WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
-      END;`,
-      `DROP TRIGGER withdrawals_erased;`,
+        WHERE receipt != 'none';`,
+      ),
     ],
   },
   triggers: [

@@ -28,8 +28,14 @@ async function sendAll(cluster: TestCluster, requests: readonly ApiRequest[]): P
   return exchanges
 }
 
-/** Asserts that this tree reads a release's data directory, and that the API shows the same shop. */
-export async function expectDataRead(release: Release): Promise<void> {
+/**
+ * Asserts that this tree reads a release's data directory, and that the API shows the same shop.
+ * `beforeUpgrade` runs when the release's node is down, and the cluster has been switched to this tree.
+ */
+export async function expectDataRead(
+  release: Release,
+  beforeUpgrade?: (cluster: TestCluster) => Promise<void>,
+): Promise<void> {
   const old = installRelease(release)
   const { path, exchanges } = readRecording(release.version)
   await withCluster({ nodes: 1, release: old }, async (cluster) => {
@@ -58,6 +64,8 @@ export async function expectDataRead(release: Release): Promise<void> {
     // A killed node leaves its write-ahead logs.
     await cluster.crash('n1')
 
+    useRelease(cluster, root)
+    await beforeUpgrade?.(cluster)
     useRelease(cluster, root)
     await cluster.command('up', '1')
     expect(await sendAll(cluster, reads)).toMatchObject(

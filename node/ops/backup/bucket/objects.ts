@@ -6,18 +6,16 @@
 import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import type { LogEntry } from '../../../core/raft/types.ts'
-import {
-  checkBackupVersion,
-  describeMove,
-  formatVersion,
-  oldestBackupVersion,
-} from '../../../core/sqlite/format.ts'
+import { checkBackupVersion, formatVersion } from '../../../core/sqlite/format.ts'
 import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
-import { SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import type { LogIndex } from '../../../util/ids.ts'
-import { seePage } from '../../../util/pages.ts'
 
+/**
+ * The format of 1.0.0-rc.1, whose objects have the same layout. A shop that began with that release may still
+ * have them in its bucket. A restore then reads their erasure lists, and retention reads their manifests.
+ */
+const firstFormatVersion = 109
 const lengthSizeBytes = 4
 const blockSizeBytesMax = 64 * 1024 * 1024
 /** With up to 200 guests and orders each, a page has at most 1.5 MB. */
@@ -61,35 +59,13 @@ export function* decodeObject<Item>(
   sizeBytesMax = blockSizeBytesMax,
 ): Generator<Item> {
   const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
-  checkBackupVersion(bytes.readUInt8())
+  if (bytes[0] !== firstFormatVersion) checkBackupVersion(bytes.readUInt8())
   for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthSizeBytes
     offset = start + bytes.readUInt32BE(offset)
     const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: sizeBytesMax })
     for (const item of JSON.parse(json.toString()) as unknown[]) yield schema.parse(item)
   }
-}
-
-/**
- * Returns the entries of a segment that matches its checksum.
- * @throws `invalid-request` if it has another format.
- */
-export function decodeSegment(object: Uint8Array): z.infer<typeof entrySchema>[] {
-  if (object[0] === oldestBackupVersion)
-    throw new SoukError(
-      'invalid-request',
-      'the log in this bucket was written by 1.0.0-rc.1, and nothing was changed. ' +
-        describeMove('restore the bucket and start the node'),
-    )
-  return [...decodeObject(object, entrySchema)]
-}
-
-/** Returns why an entry that `needsOldRules` can't be restored, and what to do instead. */
-export function describeOldSegment(index: LogIndex): string {
-  return (
-    `log entry ${index} in this bucket was written by 1.0.0-rc.2, and only that release can apply it. ` +
-    `${seePage('upgrade-from-rc2')} Restore the bucket with 1.0.0-rc.2, and upgrade the node afterward`
-  )
 }
 
 /** Returns a checksum that tells an entry from another one with the same index. */

@@ -11,7 +11,7 @@ import {
   type StoredObject,
   type StoredTimeline,
 } from './keys.ts'
-import { decodeSegment } from './objects.ts'
+import { decodeObject, entrySchema } from './objects.ts'
 import type { Bucket } from './port.ts'
 import { findSpan } from './retention.ts'
 
@@ -66,7 +66,7 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
     for (const [position, bytes] of contents.entries())
       yield {
         ...batch[position]!,
-        entries: typeof bytes === 'string' ? bytes : decodeSegment(bytes),
+        entries: typeof bytes === 'string' ? bytes : [...decodeObject(bytes, entrySchema)],
       }
   }
 }

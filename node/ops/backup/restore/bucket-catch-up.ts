@@ -8,17 +8,15 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { isDamaged } from '../../../core/log/checksums.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
-import { decodeEntry, needsOldRules } from '../../../core/state/entry.ts'
+import { decodeEntry } from '../../../core/state/entry.ts'
 import type { ShopStores } from '../../../modules.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
-import { SoukError } from '../../../util/errors.ts'
 import { findForkIndex } from '../../../util/generations.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
 import type { ImageName } from '../../../util/image.ts'
 import { readFencingRecords } from '../bucket/fencing.ts'
 import { isSigned, type Stored, type StoredImage } from '../bucket/keys.ts'
 import { extendLog, listBucket } from '../bucket/listing.ts'
-import { describeOldSegment } from '../bucket/objects.ts'
 import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import {
   BucketReader,
@@ -143,8 +141,6 @@ async function copyEntries(
     if (typeof entries === 'string') description = entries
     else if (from <= Math.max(index, knownIndex) + 1 && through > index) {
       const fresh = entries.slice(Math.max(0, index + 1 - from))
-      const old = fresh.find(needsOldRules)
-      if (old !== undefined) throw new SoukError('conflict', describeOldSegment(old.index))
       // A process that has resumed from memory makes changes of its own without beginning a generation. Only
       // the checksum shows that the bucket's entries were computed on other rows.
       const command = fresh.find(({ kind }) => kind === 'command')

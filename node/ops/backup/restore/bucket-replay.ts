@@ -3,7 +3,6 @@
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { Applier } from '../../../core/state/applier.ts'
-import { needsOldRules } from '../../../core/state/entry.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
@@ -12,7 +11,7 @@ import { Metrics } from '../../../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from '../bucket/keys.ts'
 import { extendLog } from '../bucket/listing.ts'
 import { readEntryTimeMs } from '../bucket/log-shipper.ts'
-import { decodeObject, describeOldSegment } from '../bucket/objects.ts'
+import { decodeObject } from '../bucket/objects.ts'
 import { readSegments, type BucketReader } from '../bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from '../file.ts'
 import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
@@ -103,12 +102,8 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
   const applier = new Applier({ log, shop, logger, metrics: new Metrics() })
   applier.replay(last)
-  const next = entries[applier.applied.index - before]
-  if (next === undefined) return true
-  replay.onDamage(
-    needsOldRules(next) ? describeOldSegment(next.index) : applier.halted!,
-    shop.lastChange().atMs,
-  )
+  if (applier.applied.index === last) return true
+  replay.onDamage(applier.halted!, shop.lastChange().atMs)
   return false
 }
 

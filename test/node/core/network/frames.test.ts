@@ -98,8 +98,8 @@ describe('the handshake', () => {
     expect(check({ oldest: newest + 1, newest: newest + 2 })).toThrow(
       `versions ${newest + 1} to ${newest + 2}`,
     )
-    expect(check({ oldest: 1, newest: 1 })).toThrow('version 1 of')
-    expect(check({ oldest: 14, newest: 14 })).toThrow(/the peer runs 1\.0\.0-rc\.1.* `souk backup FILE`/)
+    for (const version of [14, 16])
+      expect(check({ oldest: version, newest: version })).toThrow(/rc\.2 or earlier.* with 1\.0\.0-rc\.3/)
     // The offered versions are signed, which prevents a downgrade.
     expect(() => checkProof(keyring, { ...proof, oldestProtocol: 1 }, one, other)).toThrow('does not hold')
   })

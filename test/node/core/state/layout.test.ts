@@ -36,8 +36,7 @@ test('two modules can’t share a name, because it numbers their migrations', ()
 test.for(application.modules)('module $name creates exactly the tables that it declares', (module) => {
   const listCreated = (database: 'shop' | 'local'): string[] => {
     const sql = JSON.stringify(module.migrations?.[database] ?? [])
-    const find = (pattern: RegExp) => new Set(Array.from(sql.matchAll(pattern), ([, name]) => name!))
-    return [...find(/CREATE TABLE (\w+)/g).difference(find(/DROP TABLE (\w+)/g))]
+    return Array.from(sql.matchAll(/CREATE TABLE (\w+)/g), ([, name]) => name!)
   }
   expect(listCreated('shop').sort()).toEqual(Object.keys(module.tables).sort())
   expect(listCreated('local').sort()).toEqual((module.local?.tables ?? []).toSorted())

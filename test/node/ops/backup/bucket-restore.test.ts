@@ -2,9 +2,9 @@
 
 /** What a restore from a bucket yields, and what it refuses. */
 
+import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
-import { oldestBackupVersion } from '../../../../node/core/sqlite/format.ts'
 import { createKey } from '../../../../node/ops/backup/bucket/keys.ts'
 import { listBucket } from '../../../../node/ops/backup/bucket/listing.ts'
 import {
@@ -131,7 +131,7 @@ test('--allow-incomplete skips a bad full backup and a lost image; a check reads
 })
 
 test.each([
-  ['{"v":2,', '{"v":1,', 'Restore the bucket with 1.0.0-rc.2'],
+  ['{"v":2,', '{"v":1,', 'restore the shop with 1.0.0-rc.3'],
   ['{"v":2,', '{"v":3,', 'a format that this release does not read'],
   ['S-000001', 'S-000009', 'computed on another history'],
 ])('a restore refuses a segment that has %s as %s', async (written, read, refusal) => {
@@ -223,7 +223,32 @@ test('if a shop with another secret shares the live one’s bucket, the operator
   ).toBe(1)
 })
 
-test('the log of 1.0.0-rc.1 is refused with the steps, and its restore can keep the prefix', async () => {
+test.for([
+  ['1.0.0-rc.1', '1.0.0-rc.1.backup'],
+  ['1.0.0-rc.2', '1.0.0-rc.2.backup'],
+])('a bucket of %s is refused, and is not changed', async ([, name]) => {
+  const { cluster, bucket } = await startShop(1)
+  await sellAndCopy(cluster)
+  const file = readFileSync(new URL(`../../../formats/backups/${name}`, import.meta.url))
+  const old = new SimBucket()
+  for (const [key, bytes] of bucket.objects) {
+    // These releases wrote no history records and no cart lists.
+    if (/\/(history|carts)\//.test(key)) continue
+    const object = key.includes('/part/') ? file : bytes
+    const stem = key
+      .split('-')
+      .slice(0, -3)
+      .join('-')
+      .replace(/-g\w+$/, '')
+    await old.put(createKey(stem, object, cluster.random), object)
+  }
+  const before = new Map(old.objects)
+  for (const choice of [{}, { allowIncomplete: true }])
+    await expect(restore(old, choice)).rejects.toThrow('restore the shop with 1.0.0-rc.3')
+  expect(new Map(old.objects)).toEqual(before)
+})
+
+test('the objects of 1.0.0-rc.1 do not disturb a later timeline in the same bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   await sellAndCopy(cluster, email)
@@ -236,14 +261,10 @@ test('the log of 1.0.0-rc.1 is refused with the steps, and its restore can keep 
   for (const key of listKeys(bucket, 'log')) if (key > oldEnd) await bucket.delete(key)
   const old = new SimBucket()
   for (const [key, bytes] of bucket.objects) {
-    const object = /\/(log|full|erased)\//.test(key) ? bytes.with(0, oldestBackupVersion) : bytes
+    const object = /\/(log|full|erased)\//.test(key) ? bytes.with(0, 109) : bytes
     await old.put(createKey(key.split('-').slice(0, -3).join('-'), object, cluster.random), object)
   }
   const oldSegments = listKeys(old, 'log')
-  for (const choice of [{}, { allowIncomplete: true }])
-    await expect(restore(old, choice)).rejects.toThrow(
-      /restore the bucket .* with 1\.0\.0-rc\.1.*souk backup FILE/,
-    )
 
   const moved = newCluster({ nodes: 1, seed: 2, backup: { bucket: old, everyMs: 20_000, keep: 3 } })
   onTestFinished(() => moved.close())

@@ -73,12 +73,11 @@ test('the file of an interrupted write is deleted after an hour', async () => {
 
 test('the restore of a file finds the erasures and the clusters beside it', async () => {
   const path = temporaryDirectory()
-  const users = [0, 1, 2].map((number) => createAccountId(new Uint8Array(16).fill(number)))
+  const users = [1, 2].map((number) => createAccountId(new Uint8Array(16).fill(number)))
   const cluster = 'b'.repeat(32) as ClusterId
   const key = new BackupKey(await createBackupKey())
-  writeFileSync(join(path, 'erased-accounts-n1.txt'), `a0123\n${users[0]}\n`)
   for (const index of [1, 2]) {
-    const list = encodeObject([encodeBlock([{ index, ids: [users[index]] }])])
+    const list = encodeObject([encodeBlock([{ index, ids: [users[index - 1]] }])])
     const stem = formatStem({ origin, cluster }, 'erased', { from: index, through: index })
     await encryptBucket(open(path), index === 1 ? null : key).put(
       createKey(stem, list, seededRandom(1)),

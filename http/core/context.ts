@@ -52,8 +52,6 @@ export type HttpOptions = {
   /** Whether the admin is served only at a port of its own. */
   readonly hasAdminPort?: boolean
   readonly passwordLinks: PasswordLinks
-  /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
-  readonly paymentUrl?: string | null
   /** Returns the code of this host's recovery file, or null if it has none. */
   readonly readRecoveryCode?: () => string | null
   /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
@@ -183,7 +181,7 @@ export function createServices(
   { assets, fills }: Filled & { readonly assets: readonly AssetSource[] },
 ) {
   const { node, signer, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts = defaultTimeouts, monotonicMs = () => performance.now(), paymentUrl = null } = options
+  const { timeouts = defaultTimeouts, monotonicMs = () => performance.now() } = options
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -209,7 +207,6 @@ export function createServices(
     /** Whether snippets run at the admin's origin. */
     isAdminOriginShared: hosts.adminUrl === null && options.hasAdminPort !== true,
     hosts,
-    paymentUrl,
     readRecoveryCode: options.readRecoveryCode ?? (() => null),
     clientIps,
     cors: new Cors(options.corsOrigins, corsPaths),

@@ -6,6 +6,7 @@
  */
 
 import { describe, expect, test } from 'vitest'
+import { connectPayPal } from '../fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
@@ -127,8 +128,8 @@ describe('axe and the browser console', needs(chromium), () => {
       json: { role: 'orders' },
     })
   }
-  const paymentUrl = 'https://pay.example/'
-  const shop = visitedShop(fill, 1, { publicUrl: 'http://127.0.0.1', paymentUrl })
+  const paymentUrl = 'https://www.paypal.test/'
+  const shop = visitedShop(fill, 1, { publicUrl: 'http://127.0.0.1' }, {}, [connectPayPal().port])
 
   /** Returns the link that the password reset e-mail would contain. */
   const passwordPage = async (): Promise<string> => {

@@ -40,12 +40,13 @@ export function visitedShop(
   nodes = 1,
   http: ShopOptions['http'] = {},
   nodeConfig: ShopOptions['nodeConfig'] = {},
+  gateways: ShopOptions['gateways'] = [],
 ): VisitedShop {
   let shop: TestShop
   let browser: Browser
   let baseURL: string
   beforeAll(async () => {
-    shop = await openShop({ nodes, http, nodeConfig })
+    shop = await openShop({ nodes, http, nodeConfig, gateways })
     await stock(shop.app)
     const { port } = await listenLocally(shop.app.app)
     baseURL = `http://127.0.0.1:${port}`

@@ -43,7 +43,7 @@ describe('a command line', () => {
   })
 
   test('variables that no command reads are reported, but not those that Kubernetes sets', async () => {
-    const known = { SOUK_URL: 'http://n2:1', SOUK_CURRENCY: 'EUR', SOUK_KEY_FILE: 'key', HOME: '/' }
+    const known = { SOUK_URL: 'http://n2:1', SOUK_CURRENCY: 'EUR', HOME: '/' }
     const kubernetes = {
       SOUK_PORT: 'tcp://10.0.0.1:80',
       SOUK_SERVICE_HOST: '10.0.0.1',

@@ -3,11 +3,10 @@
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, startShop } from '../fixtures/shop.ts'
 
-const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
 const price = { amount: 499_050, currency: 'PKR', digits: 2 }
 
 async function startRupeeShop() {
-  const { app } = await startShop({ nodeConfig: { currency: 'PKR' }, http })
+  const { app } = await startShop({ nodeConfig: { currency: 'PKR' } })
   const body =
     'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\nlamp,Lamp,currency,PKR,LAMP,4990.50'
   await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
@@ -28,12 +27,10 @@ test('every amount in the API names its digits', async () => {
     json: { hash: '*' },
     headers: { 'idempotency-key': 'a' },
   })
-  const reference = new URL(String(order.json['paymentUrl'])).searchParams.get('reference')
   const paths = [
     '/api/products',
     '/api/products/lamp',
     '/api/suggestions?q=lamp',
-    `/api/payments/${reference}`,
     '/api/admin/products',
     '/api/admin/orders',
     '/api/admin/export?format=jsonl',

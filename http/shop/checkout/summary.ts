@@ -13,7 +13,6 @@ import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../carts
 import { deliveryText } from '../catalog/storefront/delivery.ts'
 import { noTaxNote } from '../catalog/storefront/price-notes.ts'
 import { brandMarks } from '../orders/payment/brands.ts'
-import { listOfferedProviders } from '../orders/payment/provider.ts'
 import { listPaymentChoices, type PaymentChoice } from '../payments/actions.ts'
 import { unusedCodeText } from '../quotes/codes.ts'
 import { totalsHtml } from '../quotes/totals.ts'
@@ -70,7 +69,7 @@ export function shippingFields(checkout: PricedCheckout): Html {
  * explain.
  */
 function isOnlineOnly({ shop }: Checkout): boolean {
-  return shop.node.payments.listMethods().join() === 'online' && listOfferedProviders(shop).length === 1
+  return shop.node.payments.listMethods().join() === 'online' && shop.node.gateways.listOffered().length === 1
 }
 
 /** Returns why no payment method can take the order, or an empty text. */

@@ -65,7 +65,7 @@ export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
 
 /** Replaces the tokens in the order links of a text, so that they open nothing. */
 export function redactOrderLinks(text: string): string {
-  return text.replaceAll(/(?<=(?:token|reference)=)[op]\d+\.[\w.-]+/g, 'hidden')
+  return text.replaceAll(/(?<=token=)[op]\d+\.[\w.-]+/g, 'hidden')
 }
 
 /**
@@ -106,13 +106,13 @@ export class OrderLinks {
   }
 
   /**
-   * Returns the URLs to which a provider sends the shopper back.
-   * @param name The token's parameter. PayPal, for one, sets `token` itself.
+   * Returns the URLs to which a provider sends the shopper back. Their token is in `link_token`, because
+   * PayPal sets `token` itself.
    */
-  returnUrls(order: LinkTarget, issuedAtMs?: number, name: 'token' | 'link_token' = 'token'): ReturnUrls {
+  returnUrls(order: LinkTarget, issuedAtMs?: number): ReturnUrls {
     const page = `${this.shopUrl}/orders/${order.id}?new=true`
     const token = this.sign('payment', order, issuedAtMs)
-    return { paidUrl: `${page}&paying=1&${name}=${token}`, unpaidUrl: `${page}&${name}=${token}` }
+    return { paidUrl: `${page}&paying=1&link_token=${token}`, unpaidUrl: `${page}&link_token=${token}` }
   }
 
   /** Returns the claims of a token, or null if it is forged or expired. */

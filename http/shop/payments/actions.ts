@@ -1,7 +1,6 @@
 import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
 import type { AppContext } from '../../core/context.ts'
 import { nameBrands } from '../orders/payment/brands.ts'
-import { listOfferedProviders } from '../orders/payment/provider.ts'
 
 /**
  * Describes a method to a shopper who has yet to order, for a total in minor units if that is known. Bank
@@ -12,7 +11,7 @@ export function describeMethod(shop: AppContext, id: PaymentMethod, total?: numb
   const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
   const description = own || i18n.t(`pay.about.${id}`)
   if (id !== 'online') return { id, name: i18n.t(`pay.method.${id}`), description }
-  const offered = listOfferedProviders(shop, total)
+  const offered = node.gateways.listOffered(total)
   const gateways = offered.map((one) => ({
     id: one.id,
     name: nameBrands(i18n, [one]),

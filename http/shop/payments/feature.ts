@@ -10,7 +10,6 @@ import { gatewayRoutes, paymentMethodRoutes } from './admin-api.ts'
 import { gatewayProblems } from './admin/gateways.ts'
 import { paymentPages } from './admin/methods.ts'
 import { gatewayNotices, withdrawRefundsPage, gatewayCard } from './admin/order-card.ts'
-import { onlinePayments } from './providers.ts'
 import { paymentRoutes } from './store-api.ts'
 import { footerBrands, payPages } from './storefront.ts'
 
@@ -31,7 +30,6 @@ export const paymentsFeature = defineFeature({
     orderNotices.fill({ position: 10, permission: 'orders:read', render: gatewayNotices }),
     orderCards.fill({ permission: 'finances:read', render: gatewayCard }),
     gatewayProblems,
-    onlinePayments,
     storefrontNavigation.fill({ read: footerBrands }),
   ],
 })

@@ -12,20 +12,16 @@ import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { brandMarks } from '../orders/payment/brands.ts'
 import { paymentNotice, payButtons } from '../orders/payment/notices.ts'
-import {
-  getPaymentProviders,
-  listOfferedProviders,
-  listWaysToPay,
-  type PaymentProvider,
-} from '../orders/payment/provider.ts'
+import { listWaysToPay } from '../orders/payment/provider.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
+import { startPayment } from './start.ts'
 
 /**
  * Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is
- * unavailable. Without a provider, the shopper chooses one.
+ * unavailable. Without the id of a gateway, the shopper chooses one.
  */
-async function forwardView(shop: AppContext, access: OrderAccess, provider?: PaymentProvider): Promise<View> {
+async function forwardView(shop: AppContext, access: OrderAccess, gateway?: string): Promise<View> {
   const { i18n } = shop
   const { order } = access.found
   const title = i18n.t('pay.title')
@@ -35,9 +31,9 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider?: Pay
       <p>${i18n.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
       ${content}
     </section>`
-  if (provider === undefined) return { title, body: page(html`<p>${payButtons(shop, order)}</p>`) }
+  if (gateway === undefined) return { title, body: page(html`<p>${payButtons(shop, order)}</p>`) }
   try {
-    const url = await provider.start(order, access.link?.sharesAddress ?? true)
+    const url = await startPayment(shop, order, gateway, access.link?.sharesAddress ?? true)
     const content = html`<p>${i18n.t('pay.onward')}</p>
       <p><a role="button" class="pay" href="${url}">${i18n.t('pay.now')}</a></p>`
     return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
@@ -66,15 +62,13 @@ export const payPages = [
     if (access === null) return seeOther(shop, `/orders/${pathOrder(context)}${toQueryString({ link })}`)
     const { order } = access.found
     const isPayable = listWaysToPay(shop, order).some(({ method }) => method === 'online')
-    if (!isPayable || getPaymentProviders(shop).length === 0)
-      return seeOther(shop, orderPath(access, '', { new: 'true' }))
-    const offered = listOfferedProviders(shop, getAmountDue(order))
+    if (!isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))
+    const { gateways } = shop.node
+    const offered = gateways.listOffered(getAmountDue(order))
     const wanted = context.req.query('gateway') ?? (offered.length === 1 ? offered[0]!.id : null)
     // Any gateway leads to the payment that the shopper has begun.
-    const provider = order.isShopperActionNeeded
-      ? getPaymentProviders(shop)[0]
-      : offered.find(({ id }) => id === wanted)
-    return withoutReferrer(access, await forwardView(shop, access, provider))
+    const gateway = order.isShopperActionNeeded ? gateways.list()[0] : offered.find(({ id }) => id === wanted)
+    return withoutReferrer(access, await forwardView(shop, access, gateway?.id))
   }),
 ]
 

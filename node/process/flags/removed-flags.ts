@@ -19,7 +19,8 @@ function defineRemovedFlag(name: string, advice: string) {
 export const removedFlags = {
   'payment-url': defineRemovedFlag(
     'payment-url',
-    'Take online payments through Stripe, PayPal or a gateway in an extension, or record them with the API.',
+    'First connect Stripe, PayPal or another gateway, or enable bank transfer: a shop without any payment ' +
+      'method takes orders without payment.',
   ),
 } as const satisfies FlagTable
 

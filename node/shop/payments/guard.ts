@@ -22,7 +22,6 @@ import {
   disputesMax,
   gatewayIdSchema,
   messageLengthMax,
-  paymentPageId,
   providerIdSchema as id,
   providerNameSchema,
   refundReportSchema,
@@ -63,7 +62,7 @@ function describeIssue({ issues: [issue] }: z.ZodError): string {
 
 /** Returns why a list of definitions can't be used, or null. */
 export function findDefinitionProblem(definitions: readonly GatewayDefinition[]): string | null {
-  const ids = new Set([paymentPageId])
+  const ids = new Set<string>()
   for (const definition of definitions) {
     const { error } = definitionSchema.safeParse(definition)
     if (error !== undefined) return `gateway ${definition?.id}: invalid ${describeIssue(error)}`

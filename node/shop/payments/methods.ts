@@ -11,26 +11,27 @@ import {
 } from '../orders/payment-methods.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
+import type { GatewayDefinition } from './gateway.ts'
 
-type Provider = {
-  readonly hasProvider: () => boolean
-  /** Returns whether any provider is offered, and takes an amount in minor units if one is given. */
-  readonly canCharge: (amount?: number) => boolean
+/** The part of `GatewayService` that decides whether an order can be paid online. */
+type Gateways = {
+  list(): readonly GatewayDefinition[]
+  listOffered(amount?: number): readonly GatewayDefinition[]
 }
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class PaymentMethodService {
   readonly #settings: SettingsService
-  readonly #provider: Provider
+  readonly #gateways: Gateways
 
-  constructor(settings: SettingsService, provider: Provider) {
+  constructor(settings: SettingsService, gateways: Gateways) {
     this.#settings = settings
-    this.#provider = provider
+    this.#gateways = gateways
   }
 
   /** Whether the shop takes online payments. */
   get hasProvider(): boolean {
-    return this.#provider.hasProvider()
+    return this.#gateways.list().length > 0
   }
 
   settings(): SettingValue<PaymentSettings> {
@@ -58,7 +59,7 @@ export class PaymentMethodService {
   /** Returns the methods that the checkout offers. The first is the default. */
   listMethods({ total, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
-    const isCharged = this.hasProvider && this.#provider.canCharge(total)
+    const isCharged = this.#gateways.listOffered(total).length > 0
     const isServed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
     return [
       ...(isCharged ? ['online' as const] : []),

@@ -96,11 +96,7 @@ export const paymentsModule = defineModule({
       (gateway) => new GatewayClient(core, gateway, () => catalog.currency()),
     )
     const gateways = new GatewayService(core, clients)
-    const hasPage = () => ports.hasPaymentPage === true && !core.fence.isCopy()
-    const payments = new PaymentMethodService(settings, {
-      hasProvider: () => gateways.list().length > 0 || hasPage(),
-      canCharge: (amount) => gateways.listOffered(amount).length > 0 || hasPage(),
-    })
+    const payments = new PaymentMethodService(settings, gateways)
     watchPayments(core, clients, payments)
     quotes.setPayableCheck((purchase) => payments.isPayable(purchase))
     return { payments, gateways, refunds: new RefundService(core, orders, gateways) }

@@ -9,8 +9,6 @@ import { sum } from '../quotes/rounding.ts'
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
 export const gatewayIdSchema = text().regex(/^[a-z][a-z0-9-]{0,31}$/)
-/** The id under which `--payment-url` is offered. */
-export const paymentPageId = 'page'
 /** The name of a provider or a brand. */
 export const providerNameSchema = text().min(1).max(40)
 /** The most refunds of one payment that are read from its provider. */

@@ -189,20 +189,6 @@ export class GatewayService {
   }
 
   /**
-   * Ends an order's open session, because the shopper goes to pay elsewhere. Returns false if it has paid for
-   * the order, or may be about to.
-   * @throws `no-primary`
-   */
-  async leaveCheckout(id: OrderId): Promise<boolean> {
-    const state = this.#active.length === 0 ? null : await this.#read(id)
-    const current = state?.record.sessions.findLast(isCurrent)
-    if (state === null || current === undefined) return true
-    await this.#leave(state, current)
-    const after = await this.#read(id)
-    return after !== null && getAmountDue(after.order) > 0 && !after.record.sessions.some(isCurrent)
-  }
-
-  /**
    * Ends a session for another. If its gateway fails or is gone, that must not keep the shopper from paying.
    */
   async #leave(state: OrderState, session: Session): Promise<void> {

@@ -20,8 +20,6 @@ export type GatewayPort = {
 export type PaymentPorts = {
   /** In the order in which the checkout offers them. */
   readonly gatewayPorts?: readonly GatewayPort[]
-  /** Whether `--payment-url` names a page that takes online payments too. */
-  readonly hasPaymentPage?: boolean
 }
 
 /** Creates the error of a gateway. `message` must hold no secret. */

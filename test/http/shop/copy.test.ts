@@ -3,13 +3,13 @@
 import { expect, test } from 'vitest'
 import { forkTimeline } from '../../../node/ops/backup/fork.ts'
 import type { ClusterId } from '../../../node/util/ids.ts'
+import { withGateway } from '../../fixtures/paypal/connection.ts'
 import { fetchFrom, stockedShop } from '../../fixtures/shop.ts'
 import { putSnippets } from '../../fixtures/snippets.ts'
 import { AdminClient } from '../admin-client.ts'
 
 test('a copy has a banner and noindex, but no sitemap, no snippet and no online payment', async () => {
-  const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
-  const { app } = await stockedShop({ http })
+  const { app } = await stockedShop(withGateway())
   await putSnippets(app, [
     { html: '<script src="https://a.example/t.js"></script>', origins: ['https://a.example'] },
   ])

@@ -131,10 +131,7 @@ export class Host {
   alertAfterMs = 300_000
   heartbeatUrl: string | null = null
   /** The ports for payments, HTTPS, shared settings and extensions, from the next start on. */
-  ports: Pick<
-    NodeOptions,
-    'gatewayPorts' | 'hasPaymentPage' | 'https' | 'readSharedSettings' | 'extensionCode'
-  > = {}
+  ports: Pick<NodeOptions, 'gatewayPorts' | 'https' | 'readSharedSettings' | 'extensionCode'> = {}
   /** `--machine-id`, from the next start on. */
   machineId: string | null
   /** The version that it reports, from the next start on. */

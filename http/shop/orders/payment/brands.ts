@@ -3,12 +3,10 @@
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
+import type { GatewayDefinition } from '../../../../node/shop/payments/gateway.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getPaymentProviders, listOfferedProviders, type PaymentProvider } from './provider.ts'
-
-type Branded = Pick<PaymentProvider, 'brands'>
 
 const cardNetworks: ReadonlySet<string> = new Set([
   'American Express',
@@ -21,30 +19,28 @@ const cardNetworks: ReadonlySet<string> = new Set([
   'Visa',
 ])
 
-/** Returns what shoppers pay with at some providers, such as "Card, PayPal". */
-export function nameBrands(i18n: I18n, providers: readonly Branded[]): string {
-  const online = i18n.t('pay.method.online')
-  const names = providers.flatMap(({ brands }) =>
-    brands.length === 0 ? [online] : brands.map((one) => (cardNetworks.has(one) ? i18n.t('pay.card') : one)),
+/** Returns what shoppers pay with at some gateways, such as "Card, PayPal". */
+export function nameBrands(i18n: I18n, gateways: readonly GatewayDefinition[]): string {
+  const names = gateways.flatMap(({ brands }) =>
+    brands.map((brand) => (cardNetworks.has(brand) ? i18n.t('pay.card') : brand)),
   )
-  return [...new Set(names)].join(', ') || online
+  return [...new Set(names)].join(', ') || i18n.t('pay.method.online')
 }
 
-/** Returns the label of the button that pays at a provider, such as "Pay with PayPal". */
-export function namePayButton(i18n: I18n, provider: Branded, isAlone: boolean): string {
-  if (provider.brands.length === 0) return i18n.t(isAlone ? 'pay.now' : 'pay.method.online')
-  if (provider.brands.every((brand) => cardNetworks.has(brand))) return i18n.t('pay.byCard')
-  return i18n.t('pay.with', { brands: nameBrands(i18n, [provider]) })
+/** Returns the label of the button that pays at a gateway, such as "Pay with PayPal". */
+export function namePayButton(i18n: I18n, gateway: GatewayDefinition): string {
+  if (gateway.brands.every((brand) => cardNetworks.has(brand))) return i18n.t('pay.byCard')
+  return i18n.t('pay.with', { brands: nameBrands(i18n, [gateway]) })
 }
 
 /** Returns the name of an order's method. For `online`, that is what was paid with, or else what can be. */
 export function nameMethod(shop: AppContext, { history }: OrderRecord, method: PaymentMethod): string {
   if (method !== 'online') return shop.i18n.t(`pay.method.${method}`)
   const payments = history.filter(({ status }) => status === 'paid')
-  if (payments.length === 0) return nameBrands(shop.i18n, listOfferedProviders(shop))
-  const used = getPaymentProviders(shop).filter((provider) =>
-    payments.some(({ by, name }) => by === 'system' && name === provider.name),
-  )
+  if (payments.length === 0) return nameBrands(shop.i18n, shop.node.gateways.listOffered())
+  const used = shop.node.gateways
+    .list()
+    .filter((gateway) => payments.some(({ by, name }) => by === 'system' && name === gateway.name))
   return nameBrands(shop.i18n, used)
 }
 

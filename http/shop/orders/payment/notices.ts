@@ -8,37 +8,25 @@ import { factList, notice } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { namePayButton } from './brands.ts'
-import {
-  type HowToPay,
-  createPaymentLink,
-  findPaymentUrl,
-  listOfferedProviders,
-  listWaysToPay,
-} from './provider.ts'
+import { type HowToPay, createPaymentPath, findPaymentUrl, listWaysToPay } from './provider.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
-
-/** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
-function toHref({ shopUrl }: AppContext, url: string): string {
-  return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url
-}
 
 /** Renders "Pay now" if the order is payable. */
 export function payLink(shop: AppContext, order: OrderRecord): Html | '' {
-  const url = findPaymentUrl(shop, order)
-  return url === null ? '' : html`<a href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
+  if (findPaymentUrl(shop, order) === null) return ''
+  return html`<a href="${createPaymentPath(shop, order)}">${shop.i18n.t('pay.now')}</a>`
 }
 
 /**
- * Renders a button for each provider. They are links, because the CSP blocks forms that lead to another site.
+ * Renders a button for each gateway. They are links, because the CSP blocks forms that lead to another site.
  */
 export function payButtons(shop: AppContext, order: OrderRecord): Html {
-  const offered = listOfferedProviders(shop, getAmountDue(order))
-  const buttons = offered.map((provider) => {
-    const href = toHref(shop, createPaymentLink(shop, order, provider))
-    const label = namePayButton(shop.i18n, provider, offered.length === 1)
-    return html`<a role="button" class="pay" href="${href}">${label}</a>`
+  const { gateways } = shop.node
+  const buttons = gateways.listOffered(getAmountDue(order)).map((gateway) => {
+    const href = createPaymentPath(shop, order, gateway.id)
+    return html`<a role="button" class="pay" href="${href}">${namePayButton(shop.i18n, gateway)}</a>`
   })
-  const reason = listOfferedProviders(shop).length === 0 ? 'pay.unavailable' : 'pay.amountRefused'
+  const reason = gateways.listOffered().length === 0 ? 'pay.unavailable' : 'pay.amountRefused'
   if (buttons.length === 0) return html`<span>${shop.i18n.t(reason)}</span>`
   return html`<span class="to-pay row">${buttons}</span>`
 }
@@ -76,9 +64,8 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
 
 /** Renders the way to a payment that waits for the shopper, unless the order no longer needs it. */
 function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
-  const url = findPaymentUrl(shop, order)
-  if (url === null) return ''
-  const button = html`<a role="button" class="pay" href="${toHref(shop, url)}"
+  if (findPaymentUrl(shop, order) === null) return ''
+  const button = html`<a role="button" class="pay" href="${createPaymentPath(shop, order)}"
     >${shop.i18n.t('pay.instructions')}</a
   >`
   return html`<div class="notice how-to-pay">
@@ -101,9 +88,9 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   const [own] = ways
   const deadline = deadlineHtml(i18n, order)
   if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
-  const onlineUrl = ways.find(({ url }) => url !== null)?.url ?? null
-  if (isAwaited && onlineUrl !== null) {
-    const link = html`<a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.now')}</a>`
+  const onlinePath = ways.some(({ method }) => method === 'online') ? createPaymentPath(shop, order) : null
+  if (isAwaited && onlinePath !== null) {
+    const link = html`<a href="${onlinePath}">${i18n.t('pay.now')}</a>`
     return html`<p class="notice no-print" role="status">
       ${i18n.t('pay.awaited')} <small>${i18n.write('pay.failed', { link })}</small>
     </p>`
@@ -114,8 +101,8 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
       : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
   const alternative =
-    own.method === 'online' || onlineUrl === null
+    own.method === 'online' || onlinePath === null
       ? ''
-      : html`<p><a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.onlineInstead')}</a></p>`
+      : html`<p><a href="${onlinePath}">${i18n.t('pay.onlineInstead')}</a></p>`
   return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
 }

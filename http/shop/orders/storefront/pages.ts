@@ -41,7 +41,7 @@ import { requireOrder } from '../actions.ts'
 import { orderFieldsHtml } from '../metadata.ts'
 import { getOrderLinks } from '../order-links.ts'
 import { payLink, paymentNotice } from '../payment/notices.ts'
-import { findWayToPay, getPaymentProviders } from '../payment/provider.ts'
+import { findWayToPay } from '../payment/provider.ts'
 import { pathOrder, ordersQuery } from '../schemas.ts'
 import {
   shopperOrderDocuments,
@@ -170,8 +170,7 @@ async function readReturn(shop: AppContext, order: OrderRecord, query: Record<st
   const paying = Number(/^\d{1,4}$/.exec(query['paying'] ?? '')?.[0] ?? 0)
   if (!('paying' in query) || findWayToPay(shop, order) === null) return { paying, isDeclined: false }
   gateways.refresh(order.id)
-  // A payment at `--payment-url` has no session, so the last one says nothing about it.
-  const record = query['from'] === 'gateway' ? await bestEffort(gateways.find(order.id)) : null
+  const record = await bestEffort(gateways.find(order.id))
   const status = record?.sessions.at(-1)?.status
   return { paying: status === 'failed' || status === 'expired' ? 0 : paying, isDeclined: status === 'failed' }
 }
@@ -347,10 +346,9 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   const own = await openOwnOrder(visit, query['new'] === 'true' && !('paying' in query))
   if (own !== null) return await orderPage(visit, own)
   const link = readLink(visit)
-  const otherUrl =
-    getPaymentProviders(shop).length === 0
-      ? null
-      : getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
+  const otherUrl = shop.node.payments.hasProvider
+    ? getOrderLinks(shop).findOtherReturnUrl(context.req.url, link?.token)
+    : null
   if (otherUrl !== null) return seeOther(shop, otherUrl)
   const linked = await openLinkedOrder(visit)
   if (linked !== null) return await orderPage(visit, linked)

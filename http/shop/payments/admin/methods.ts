@@ -12,13 +12,13 @@ import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { lacksBic } from '../../orders/payment/epc-qr.ts'
-import { listOfferedProviders } from '../../orders/payment/provider.ts'
 import { preparePaymentSettings } from '../settings.ts'
 import { gatewaySections } from './gateways.ts'
 
 /** Renders the status of the payment providers, which the operator sets with flags. */
 async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
-  const provider = listOfferedProviders(shop)
+  const provider = shop.node.gateways
+    .listOffered()
     .map(({ name }) => name)
     .join(', ')
   const status =

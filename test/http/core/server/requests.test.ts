@@ -4,8 +4,6 @@ import { once } from 'node:events'
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { TrieRouter } from 'hono/router/trie-router'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listenLocally } from '../../../fixtures/listen.ts'
 import {
   asAdmin,
@@ -86,24 +84,21 @@ test('a cart addition needs no route search, no signature check and no Headers o
 })
 
 test('an unexpected error is logged with the route pattern, not the URL', async () => {
-  const { app, logged } = await startShop({
-    http: { publicUrl: 'https://a.example', paymentUrl: 'https://b.example' },
-  })
+  const { app, logged } = await startShop()
   const fail = (): never => {
     throw new TypeError('broken')
   }
   app.node.orders.get = fail
   app.node.webhooks.find = fail
-  const links = new OrderLinks(signer, '', () => app.node.clusterTime.nowMs())
-  const reference = links.sign('payment', { id: `o${'1'.repeat(32)}` as OrderRecord['id'] })
-  expect((await fetchFrom(app, `/api/payments/${reference}`)).status).toBe(500)
+  const id = `o${'1'.repeat(32)}`
+  expect((await fetchFrom(app, `/api/admin/orders/${id}`, { headers: asAdmin })).status).toBe(500)
   expect((await (await AdminClient.at(app)).get('/admin/webhooks/personal?more=personal')).status).toBe(500)
   const lines = logged.filter(({ level }) => level === 'error')
   expect(lines).toMatchObject([
-    { data: { method: 'GET', route: '/api/payments/{reference}' } },
+    { data: { method: 'GET', route: '/api/admin/orders/{id}' } },
     { data: { method: 'GET', route: '/admin/webhooks/{name}' } },
   ])
-  expect(JSON.stringify(lines)).not.toMatch(new RegExp(`personal|${reference}`))
+  expect(JSON.stringify(lines)).not.toMatch(new RegExp(`personal|${id}`))
 })
 
 test.each([

@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { toPublicOrder } from '../../../../http/shop/orders/public-order.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { buyer, buyerContact, buyLamps, configure } from '../../../fixtures/invoices.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'
 
@@ -11,15 +12,14 @@ const { email } = buyerContact
 const secrets = /secret[-\w]*|Mustermann|Heidestraße|\b51147\b/g
 
 async function setUp() {
-  const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
-  const { app } = await stockedShop({ http })
+  const { app } = await stockedShop(withGateway())
   await configure(app)
   const { id, number } = await buyLamps(app, { isPaid: false })
   await app.node.orders.change(id, { to: 'shipped' })
   const { order } = await app.node.orders.get(id)
   const visitor = new Shopper(app)
   const lookUp = (fields = {}) => visitor.post('/find-order', { number, email, ...fields })
-  const token = /reference=([\w.-]+)/.exec((await lookUp()).text)![1]!
+  const token = /pay\?token=([\w.-]+)/.exec((await lookUp()).text)![1]!
   return { app, order, visitor, lookUp, token }
 }
 
@@ -73,7 +73,6 @@ test('a lookup, and all that its payment link opens, show only the public view',
     order: await open('?'),
     confirmation: await open('?new=true&paying=1&'),
     pay: await open('/pay?'),
-    api: await visitor.open(`/api/payments/${token}`),
     withdrawal: await visitor.open(`/withdraw?order=${order.number}`),
   }
   for (const [name, { text }] of Object.entries(responses)) {

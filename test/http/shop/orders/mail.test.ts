@@ -4,6 +4,7 @@ import type { ShopEvent } from '../../../../node/api.ts'
 import { featureParts } from '../../../../node/lifecycle/features.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../../fixtures/checkout.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, followLink, type TestNode } from '../../../fixtures/shop.ts'
 import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
 
@@ -128,13 +129,13 @@ test('a credit that settles an order is no payment', async () => {
 })
 
 test('the confirmation and the shipping notice follow the payment method', async () => {
-  const app = await mailingShop({ http: { paymentUrl: 'https://pay.example/' } })
+  const app = await mailingShop(withGateway())
   await order(app, { paymentMethod: 'online' })
   const { id } = await order(app, { paymentMethod: 'on-delivery' })
   await app.node.orders.change(id, { to: 'shipped' })
 
   const [online, ...onDelivery] = await readMails(app)
-  expectTexts(online?.text, 'Pay now:\nhttps://pay.example/?reference=')
+  expectTexts(online?.text, 'Pay now:\nhttps://shop.example/orders/', '/pay?token=')
   expect(onDelivery).toHaveLength(2)
   for (const { text } of onDelivery) expect(text).toContain('Please pay $112.80 when you receive')
 })

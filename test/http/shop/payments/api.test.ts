@@ -1,9 +1,10 @@
-/** The round trip to the external payment page, and the API for payment integrations. */
+/** An order that awaits an online payment, and the API with which integrations record payments. */
 
 import { describe, expect, test, vi } from 'vitest'
 import { paymentLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { Keyring } from '../../../../node/process/secrets/keyring.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -13,48 +14,24 @@ import {
   type TestNode,
 } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient } from '../../admin-client.ts'
-
-const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/now?shop=1' }
+import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
 
 async function atPayment() {
-  const { app } = await stockedShop({ http })
+  const { app } = await stockedShop(withGateway())
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
   expect(shopper.text).toMatch(/Order with obligation to pay[^]*You’ll pay on the next page/)
   await shopper.send('/checkout', ada)
   const id = /\/orders\/(\w+)/.exec(shopper.path)?.[1] ?? ''
-  const refresh = shopper.page?.headers.get('refresh') ?? ''
-  return { app, shopper, id, url: new URL(refresh.replace('0; url=', '')) }
+  return { app, shopper, id }
 }
 
 const patch = async (app: TestNode, id: string, json: object, more: TestRequest['headers'] = {}) =>
   await fetchFrom(app, `/api/admin/orders/${id}`, { method: 'PATCH', headers: { ...asAdmin, ...more }, json })
 
-const lookUp = async (app: TestNode, url: URL) =>
-  await fetchFrom(app, `/api/payments/${url.searchParams.get('reference')}`)
-
 describe('a shopper', () => {
-  test('is redirected to the payment page, which learns the amount but no personal data', async () => {
-    const { app, shopper, id, url } = await atPayment()
-    expect(url.origin).toBe('https://pay.example')
-    expect(url.searchParams.get('shop')).toBe('1')
-    expect(shopper.text).toMatch(/S-000001[^]*href="https:\/\/pay\.example\/now\?shop=1[^"]*"\s*>Pay now/)
-    const { json, text } = await lookUp(app, url)
-    expect(json).toMatchObject({
-      order: id,
-      number: 'S-000001',
-      status: 'placed',
-      due: { amount: 12_999, currency: 'USD' },
-      lines: [{ title: 'Brass Lamp', quantity: 1 }],
-      paidUrl: expect.stringContaining(`https://shop.example/orders/${id}?new=true&paying=1&token=p1.`),
-      unpaidUrl: expect.stringContaining(`https://shop.example/orders/${id}?new=true&token=p1.`),
-    })
-    for (const secret of ['Ada', 'example.org', 'Square', '"user"']) expect(text).not.toContain(secret)
-  })
-
-  test('sees “Pay now” wherever the order is shown, until it is paid', async () => {
+  test('can pay wherever the order is shown, until it is paid', async () => {
     const { app, shopper, id } = await atPayment()
     const other = new Shopper(app)
     const pages = async (): Promise<string[]> => [
@@ -63,10 +40,10 @@ describe('a shopper', () => {
       (await shopper.open('/orders')).text,
       (await other.post('/find-order', { number: 'S-000001', email: ada.email })).text,
     ]
-    for (const text of await pages()) expect(text).toContain('Pay now')
+    for (const text of await pages()) expect(text).toContain('/pay?token=')
     expect((await shopper.open(`/orders/${id}?new=true`)).text).toContain('once we receive your payment')
     await patch(app, id, { status: 'paid', reference: 'pi_1' })
-    await vi.waitFor(async () => expect((await pages()).join()).not.toContain('Pay now'), 10_000)
+    await vi.waitFor(async () => expect((await pages()).join()).not.toContain('/pay?token='), 10_000)
     expect((await shopper.open(`/orders/${id}?new=true&paying=3`)).text).toContain('received your payment')
     await shopper.open(`/orders/${id}/pay`)
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
@@ -106,8 +83,8 @@ describe('a shopper', () => {
 })
 
 describe('an integration', () => {
-  test('gets the payment URL only in the response that places the order', async () => {
-    const { app } = await stockedShop({ http })
+  test('gets a payment URL only while money is due', async () => {
+    const { app } = await stockedShop(withGateway())
     const { json: session } = await fetchFrom(app, '/api/guests', { method: 'POST' })
     const token = String(session['token'])
     await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
@@ -116,10 +93,8 @@ describe('an integration', () => {
       headers: { 'idempotency-key': 'k' },
       json: { hash: '*' },
     })
-    const url = new URL(String(order.json['paymentUrl']))
-    expect((await lookUp(app, url)).json).toMatchObject({ order: order.json['id'] })
+    expect(order.json['paymentUrl']).toContain(`/orders/${String(order.json['id'])}/pay?token=`)
     await patch(app, String(order.json['id']), { status: 'cancelled' })
-    expect((await lookUp(app, url)).json).toMatchObject({ status: 'cancelled', due: { amount: 0 } })
     const own = await fetchFrom(app, `/api/orders/${String(order.json['id'])}`, { token })
     expect(own.status).toBe(200)
     expect(own.json).not.toHaveProperty('paymentUrl')
@@ -169,7 +144,35 @@ describe('an integration', () => {
   })
 })
 
-describe('a payment reference', () => {
+describe('an unpaid online order in a shop that has lost its provider', () => {
+  /** The shop had `--payment-url` in 1.0.0-rc.3, or a gateway. Either way the order stores only `online`. */
+  async function withoutProvider() {
+    const { app } = await stockedShop(withGateway())
+    const { id, token } = await placeGuestOrder(app, 'Ada')
+    vi.spyOn(app.node.gateways, 'list').mockReturnValue([])
+    vi.spyOn(app.node.gateways, 'listOffered').mockReturnValue([])
+    return { app, id, token }
+  }
+
+  test('still awaits its payment, and offers no payment link', async () => {
+    const { app, id, token } = await withoutProvider()
+    const { json } = await fetchFrom(app, '/api/admin/orders?open=awaiting-payment', { headers: asAdmin })
+    expect(json['items']).toMatchObject([{ id, paymentMethod: 'online' }])
+    const { status, text } = await fetchFrom(app, `/orders/${id}`, { token })
+    expect(status).toBe(200)
+    expect(text).not.toContain('/pay?')
+  })
+
+  test('can be paid, canceled and refunded through the API', async () => {
+    const { app, id } = await withoutProvider()
+    const change = async (json: object) => (await patch(app, id, json)).json['payment']
+    expect(await change({ status: 'paid', reference: 'pay_1' })).toBe('paid')
+    expect(await change({ status: 'cancelled' })).toBe('refund-due')
+    expect(await change({ status: 'refunded', reference: 'refund_1' })).toBe('refunded')
+  })
+})
+
+describe('the token of a payment link', () => {
   const key = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}`
   const order = { id: `o${'1'.repeat(32)}` as OrderId }
   const at = (keyring: Keyring, nowMs: number) => new OrderLinks(keyring, 'https://shop.example', () => nowMs)
@@ -187,10 +190,12 @@ describe('a payment reference', () => {
   })
 
   test('is rejected if tampered with, and is not a session token', async () => {
-    const { app, url } = await atPayment()
-    const reference = url.searchParams.get('reference') ?? ''
+    const { app, id, shopper } = await atPayment()
+    const reference = /pay\?token=([\w.-]+)/.exec((await shopper.open(`/orders/${id}`)).text)![1]!
+    const open = (token: string) => new Shopper(app).open(`/orders/${id}?token=${token}`)
+    expect((await open(reference)).status).toBe(200)
     for (const wrong of ['x', `${reference}x`, reference.replace('p1.', 's1.'), reference.slice(3)])
-      expect((await fetchFrom(app, `/api/payments/${wrong}`)).status).toBe(404)
+      expect((await open(wrong)).status).toBe(404)
     expect((await fetchFrom(app, '/api/session', { token: reference })).status).toBe(401)
     expect((await fetchFrom(app, '/api/session', { token: reference.replace('p1.', 's1.') })).status).toBe(
       401,
@@ -199,7 +204,7 @@ describe('a payment reference', () => {
 })
 
 test('a free order needs no payment and is ready to ship', async () => {
-  const { app } = await stockedShop({ http })
+  const { app } = await stockedShop(withGateway())
   const variants = [{ sku: 'LAMP', price: { amount: 0, currency: 'USD' } }]
   const free = { method: 'PUT', headers: asAdmin, json: { title: 'Gift', variants } }
   await fetchFrom(app, '/api/admin/products/lamp', free)
@@ -208,7 +213,7 @@ test('a free order needs no payment and is ready to ship', async () => {
   await shopper.open('/checkout')
   await shopper.send('/checkout', ada)
   expect(shopper.path.endsWith('?new=true')).toBe(true)
-  expect(shopper.text).not.toContain('Pay now')
+  expect(shopper.text).not.toContain('/pay?token=')
   const clerk = await AdminClient.at(app)
   const list = await clerk.get(String((await clerk.get('/admin/orders')).headers.get('location')))
   expect(list.text).toMatch(/aria-current="page"><span>To ship[^]*S-000001[^]*To ship<\/span>/)
@@ -248,7 +253,7 @@ test.each([
   ['127.0.0.1', 'localhost'],
   ['localhost', '127.0.0.1'],
 ])('a shopper who returns to %s without the order’s session is redirected to %s', async (host, otherHost) => {
-  const { app } = await stockedShop({ http: { ...http, publicUrl: `http://${host}:8080` } })
+  const { app } = await stockedShop(withGateway(`http://${host}:8080`))
   const path = `:8080/orders/o${'0'.repeat(32)}?new=true&paying=1`
   const otherGuest = { cookie: `souk_session=${(await guest(app)).token}` }
   for (const headers of [{}, otherGuest]) {

@@ -1,7 +1,6 @@
 /** Several gateways through the storefront, the admin and the API. */
 
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { connectMollie } from '../../../fixtures/mollie.ts'
 import { signEvent } from '../../../fixtures/paypal/account.ts'
@@ -11,8 +10,6 @@ import { Shopper, ada } from '../../../fixtures/shopper.ts'
 import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { readMails } from '../mail/mailbox.ts'
-
-const withPage = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
 
 /** Starts a shop with Stripe and PayPal, and a shopper at its checkout. */
 async function start({ gateways = [], ...options }: ShopOptions = {}) {
@@ -55,8 +52,8 @@ test('the shopper chooses by brand, switches, and returns from PayPal in another
 })
 
 test('after a declined payment, the page stops waiting, says so, and offers each gateway', async () => {
-  const { paypal, shopper, order } = await start({ http: withPage })
-  const { id, url } = await order('online:paypal')
+  const { paypal, shopper, order } = await start()
+  const { url } = await order('online:paypal')
   const { pathname, search } = new URL(paypal.account.approve(url, 'refused')!)
   paypal.lose = () => 'request'
   const next = /hx-get="(\/orders[^"]+)"/.exec((await shopper.open(pathname + search)).text)![1]!
@@ -65,8 +62,6 @@ test('after a declined payment, the page stops waiting, says so, and offers each
     .poll(async () => (await shopper.open(next.replaceAll('&amp;', '&'))).text, { timeout: 10_000 })
     .toMatch(/role="alert">Your payment was declined[^]*Pay by card[^]*Pay with PayPal/)
   expect(shopper.text).not.toMatch(/We’re waiting|hx-get="\/orders/)
-  // This is the return from the payment page, whose report may still come.
-  expect((await shopper.open(`/orders/${id}?new=true&paying=1`)).text).toContain('We’re waiting')
 })
 
 test('a webhook records the payment, which the admin and the API show under its own provider', async () => {
@@ -119,32 +114,11 @@ test('refused credentials take a brand off the cached footer and the checkout, a
   expect((await (await AdminClient.at(app)).get('/admin')).text).toContain('PayPal rejects the API key')
 })
 
-test('the payment page is one more choice, which ends a session at a gateway', async () => {
-  const { app, stripe, shopper, order } = await start({ http: withPage })
+test('the API lists each gateway as a choice', async () => {
+  const { app } = await start()
   expect((await fetchFrom(app, '/api/payment-methods')).json['methods']).toMatchObject([
-    { id: 'online', gateways: [{ id: 'stripe', name: 'Card' }, { id: 'paypal' }, { id: 'page' }] },
+    { id: 'online', gateways: [{ id: 'stripe', name: 'Card' }, { id: 'paypal' }] },
   ])
-  const { id } = await order('online:stripe')
-  const { headers } = await shopper.open(`/orders/${id}/pay?gateway=page`)
-  expect(headers.get('refresh')).toContain('https://pay.example/?reference=')
-  expect(stripe.account.sessions).toMatchObject([{ status: 'expired' }])
-})
-
-test('a shopper who has approved at PayPal is not sent on to the payment page', async () => {
-  const { paypal, shopper, order } = await start({ http: withPage })
-  const { id, url } = await order('online:paypal')
-  paypal.lose = ({ url: { pathname } }) => (pathname.endsWith('/capture') ? 'response' : null)
-  paypal.account.approve(url)
-  const { headers } = await shopper.open(`/orders/${id}/pay?gateway=page`)
-  expect(headers.get('refresh')).toContain(`/orders/${id}?new=true&paying=1`)
-})
-
-test('the merchant’s text names the payment page, at the checkout and on its button', async () => {
-  const { app, shopper, order } = await start({ http: withPage })
-  await app.node.settings.write(brandSetting, { texts: { 'pay.method.online': 'Klarna' } }, 0)
-  expect((await shopper.open('/checkout')).text).toMatch(/"online:page"[^]*Klarna/)
-  const { id } = await order('online:stripe')
-  expect((await shopper.open(`/orders/${id}`)).text).toMatch(/gateway=page"\s*>Klarna</)
 })
 
 test('PayPal gets the address, but not by a lookup, and staff who change it are warned', async () => {

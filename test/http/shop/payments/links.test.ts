@@ -3,14 +3,13 @@
 import { expect, test } from 'vitest'
 import { orderLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { buyLamps, buyerContact, configure } from '../../../fixtures/invoices.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'
 import { readMails } from '../mail/mailbox.ts'
 
-const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
-
 async function placeOrder() {
-  const { app } = await stockedShop({ http })
+  const { app } = await stockedShop(withGateway())
   await configure(app)
   const { id, token } = await buyLamps(app, { isPaid: false })
   const nowMs = (): number => app.node.clusterTime.nowMs()
@@ -22,11 +21,11 @@ test('an email’s link shows the order and its invoice, allows payment, and cha
   const { id, pay, links, visitor } = await placeOrder()
   const url = links.url({ id })
   const { text, headers } = await visitor.open(url)
-  expect(text).toMatch(/noindex[^]*Pay now[^]*Erika Mustermann/)
+  expect(text).toMatch(/noindex[^]*Pay with PayPal[^]*Erika Mustermann/)
   expect(text).not.toContain(`action="/orders/${id}`)
   expect(headers.get('referrer-policy')).toBe('no-referrer')
   expect(headers.get('cache-control')).toBe('no-store')
-  expect((await visitor.open(url.replace('?', '/pay?'))).headers.get('refresh')).toContain('pay.example')
+  expect((await visitor.open(url.replace('?', '/pay?'))).headers.get('refresh')).toContain('paypal.test')
   expect((await visitor.post(url.replace('?', '/cancel?'), {})).status).toBe(401)
   await pay()
   const invoice = await visitor.open(
@@ -91,18 +90,17 @@ test('a corrected email address ends the earlier links, and a corrected name doe
   const correct = async (change: object): Promise<string[]> => {
     await app.node.orders.correctContact(id, { contact: { ...buyerContact, ...change } })
     const { order } = await app.node.orders.get(id)
-    const reference = `/api/payments/${links.sign('payment', order)}`
-    return [links.url(order), links.returnUrls(order).unpaidUrl, reference]
+    return [links.url(order), links.returnUrls(order).unpaidUrl]
   }
   const open = async (paths: string[]): Promise<number[]> =>
     await Promise.all(paths.map(async (path) => (await new Shopper(app).open(path)).status))
   const first = await correct({})
   await correct({ name: 'Erika Gabler' })
-  expect(await open(first)).toEqual([200, 200, 200])
+  expect(await open(first)).toEqual([200, 200])
   const second = await correct({ email: 'second@example.org' })
-  expect(await open([...first, ...second])).toEqual([404, 404, 404, 200, 200, 200])
+  expect(await open([...first, ...second])).toEqual([404, 404, 200, 200])
   await correct({ email: 'third@example.org' })
-  expect(await open(second)).toEqual([404, 404, 404])
+  expect(await open(second)).toEqual([404, 404])
   const [confirmation] = await readMails(app)
   expect(await open([/\/orders\/\S+/.exec(confirmation?.text ?? '')?.[0] ?? ''])).toEqual([200])
 })
@@ -114,7 +112,7 @@ test('staff who may only read orders see no token in an email', async () => {
     const request = { method: 'PUT', headers: asAdmin, json: { role } }
     const token = String((await fetchFrom(app, `/api/admin/keys/${role}`, request)).json['key'])
     const { text } = await fetchFrom(app, `/api/admin/mail/messages/${event.number}/customer`, { token })
-    expect(text).toContain('?reference=')
+    expect(text).toContain('/pay?token=')
     return new Set(text.match(/\b[op]1\./g)).size
   }
   expect(await countTokens('reader')).toBe(0)

@@ -4,13 +4,13 @@ import { describe, expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { putCode, shippingRate } from '../../../fixtures/checkout.ts'
 import { buyerContact, configure } from '../../../fixtures/invoices.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 
 const bankTransfer = { enabled: true, instructions: 'Basar <GmbH>\nIBAN DE99' }
 const onDelivery = { enabled: true, instructions: 'Exact cash, please.' }
-const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
 
 const put = (app: TestNode, json: object, headers = {}) =>
   fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers: { ...asAdmin, ...headers }, json })
@@ -161,17 +161,17 @@ describe('the checkout', () => {
   })
 
   test('leads to the provider only if chosen, and offers no transfer within a card’s deadline', async () => {
-    const app = await openShop({ http })
+    const app = await openShop(withGateway())
     const pay = async (paymentMethod: string): Promise<Shopper> => {
       const shopper = await atCheckout(app)
       await shopper.send('/checkout', { ...ada, paymentMethod })
       return shopper
     }
     const online = await pay('online')
-    expect(online.page?.headers.get('refresh')).toContain('https://pay.example/')
+    expect(online.page?.headers.get('refresh')).toContain('paypal.test')
     expect((await online.open(online.path.replace('/pay', ''))).text).not.toContain('IBAN')
-    expect((await pay('bank-transfer')).text).toMatch(/IBAN DE99[^]*pay\.example[^]*Pay online instead/)
-    expect((await pay('on-delivery')).text).not.toMatch(/pay\.example|IBAN/)
+    expect((await pay('bank-transfer')).text).toMatch(/IBAN DE99[^]*\/pay\?token=[^]*Pay online instead/)
+    expect((await pay('on-delivery')).text).not.toMatch(/\/pay\?token=|IBAN/)
   })
 })
 

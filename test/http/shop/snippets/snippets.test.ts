@@ -6,6 +6,7 @@ import { remoteImageHeaders, securityHeaders } from '../../../../http/core/route
 import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { writeSnippets } from '../../../../http/shop/snippets/actions.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { withGateway } from '../../../fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { putSnippets } from '../../../fixtures/snippets.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '../../admin-client.ts'
@@ -46,9 +47,7 @@ test('only shared pages allow the origins and scripts of their snippets', async 
 })
 
 test('a purchase is the return from paying, in the session that has ordered', async () => {
-  const { app } = await stockedShop({
-    http: { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' },
-  })
+  const { app } = await stockedShop(withGateway())
   await putSnippets(app, [tracker])
   const { id, token } = await placeGuestOrder(app, 'Ada')
   const links = new OrderLinks(signer, '', () => app.node.clusterTime.nowMs())

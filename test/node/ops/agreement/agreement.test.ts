@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { SharedSettings } from '../../../../node/ops/agreement/agreement.ts'
 import { newCluster } from '../../../fixtures/simulated-cluster.ts'
 
-const usual: SharedSettings = { 'payment-url': ['https://pay.example'], 'order-wait': ['5000', 'default'] }
+const usual: SharedSettings = { 'public-url': ['https://shop.example'], 'order-wait': ['5000', 'default'] }
 
 /** Starts three nodes, whose settings a test replaces as a reload does. */
 function startNodes(given: Record<string, SharedSettings> = {}) {
@@ -26,22 +26,22 @@ function startNodes(given: Record<string, SharedSettings> = {}) {
 test('every node names the settings and the member that differ, until they agree', async () => {
   const { cluster, settings, waitForTroubles } = startNodes()
   await waitForTroubles()
-  settings['n1'] = { 'payment-url': ['null'], 'order-wait': ['7000'] }
-  await waitForTroubles('n1 differs from n2 and n3 in --order-wait and --payment-url.')
+  settings['n1'] = { 'public-url': ['null'], 'order-wait': ['7000'] }
+  await waitForTroubles('n1 differs from n2 and n3 in --order-wait and --public-url.')
   // The restarts that end it must go on.
   await expect(cluster.run(cluster.host('n2').api.restartLease.acquire())).resolves.toBeUndefined()
-  settings['n2'] = { ...usual, 'payment-url': ['null'] }
+  settings['n2'] = { ...usual, 'public-url': ['null'] }
   await waitForTroubles(
     'n1 differs from n2 and n3 in --order-wait.',
-    'n3 differs from n1 and n2 in --payment-url.',
+    'n3 differs from n1 and n2 in --public-url.',
   )
   settings['n1'] = settings['n2'] = usual
   await waitForTroubles()
 })
 
 test('a member that is down is not compared', async () => {
-  const { cluster, waitForTroubles } = startNodes({ n3: { ...usual, 'payment-url': ['null'] } })
-  await waitForTroubles('n3 differs from n1 and n2 in --payment-url.')
+  const { cluster, waitForTroubles } = startNodes({ n3: { ...usual, 'public-url': ['null'] } })
+  await waitForTroubles('n3 differs from n1 and n2 in --public-url.')
   expect(cluster.host('n1').api.cluster.health().troubles).toMatchObject([
     { kind: 'settings-differ', nodes: ['n3'] },
   ])
@@ -50,7 +50,7 @@ test('a member that is down is not compared', async () => {
 })
 
 test('neither another release nor a rotation of the secret is a difference, or hides one', async () => {
-  const next = { 'payment-url': usual['payment-url']!, 'order-wait': ['9000', 'default'], added: ['1'] }
+  const next = { 'public-url': usual['public-url']!, 'order-wait': ['9000', 'default'], added: ['1'] }
   const { cluster, settings, listSentences, waitForTroubles } = startNodes({ n2: next })
   await waitForTroubles()
   const [first = ''] = cluster.host('n1').keys
@@ -63,6 +63,6 @@ test('neither another release nor a rotation of the secret is a difference, or h
       }
     }
   cluster.host('n3').changeKeys(['newer', 'new'])
-  settings['n3'] = { ...usual, 'payment-url': ['null'] }
-  await waitForTroubles('n3 differs from n1 and n2 in --payment-url.')
+  settings['n3'] = { ...usual, 'public-url': ['null'] }
+  await waitForTroubles('n3 differs from n1 and n2 in --public-url.')
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { PaymentMethodService } from '../../../../node/shop/payments/methods.ts'
+import { connectPayPal } from '../../../fixtures/paypal/connection.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
 test('the checkout offers the enabled methods, and a transfer needs instructions', async () => {
@@ -16,8 +17,9 @@ test('the checkout offers the enabled methods, and a transfer needs instructions
   await enable('Account 1')
   expect(payments.listMethods()).toEqual(['bank-transfer', 'on-delivery'])
   expect(payments.listMethods({ requiresShipping: false })).toEqual(['bank-transfer'])
+  const listGateways = () => [connectPayPal().port.definition]
   expect(
-    new PaymentMethodService(settings, { hasProvider: () => true, canCharge: () => true }).listMethods({
+    new PaymentMethodService(settings, { list: listGateways, listOffered: listGateways }).listMethods({
       requiresShipping: false,
     }),
   ).toEqual(['online', 'bank-transfer'])

@@ -7,17 +7,11 @@ import { contact, startPricedShop, usd } from '../../../priced-shop.ts'
 const total = 31_089
 const oneLamp = [{ line: 0, quantity: 1 }]
 
-test('short and double payments move the balance, and the payment page asks for what is due', async () => {
-  const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example' }
-  const { app, send, read } = await startPricedShop({ http })
+test('short and double payments move the balance', async () => {
+  const { send } = await startPricedShop()
   const short = { reference: 'p1', amount: usd(30_000) }
   const first = await send('/payments', short)
   expect(first.json).toMatchObject({ status: 'placed', payment: 'partially-paid', balance: usd(1_089) })
-  const reference = new URL(String((await read())['paymentUrl'])).searchParams.get('reference')
-  expect((await fetchFrom(app, `/api/payments/${reference}`)).json).toMatchObject({
-    total: usd(total),
-    due: usd(1_089),
-  })
   const double = await send('/payments', { reference: 'p2', amount: usd(total) })
   expect(double.json).toMatchObject({ status: 'paid', payment: 'refund-due', balance: usd(-30_000) })
   expect((await send('/payments', short)).json).toEqual(first.json)

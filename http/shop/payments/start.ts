@@ -1,0 +1,52 @@
+/** Opens a gateway's payment page for an order. */
+
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { needsDelivery } from '../../../node/shop/orders/shipments/fulfillment.ts'
+import type { Recipient } from '../../../node/shop/payments/gateway.ts'
+import { hourMs } from '../../../node/util/durations.ts'
+import type { AppContext } from '../../core/context.ts'
+import { getOrderLinks } from '../orders/order-links.ts'
+
+/** Returns who gets an order's parcel, or null if none is delivered or the address is incomplete. */
+function toRecipient(order: OrderRecord): Recipient | null {
+  const { name, address = '', postalCode = '', city = '', region = '', country } = order.contact ?? {}
+  const [line1, ...rest] = address.split('\n').flatMap((line) => line.trim() || [])
+  if (!needsDelivery(order) || !name || !line1 || !country) return null
+  return { name, line1, line2: rest.join(', '), postalCode, city, region, country }
+}
+
+/**
+ * Returns the URL at which the shopper pays what is due for an order. If there is nothing to pay now, that is
+ * the order's page. Unless `sharesAddress`, the gateway does not get the shipping address.
+ * @throws SoukError if the gateway can't take the payment now
+ */
+export async function startPayment(
+  shop: AppContext,
+  order: OrderRecord,
+  gateway: string,
+  sharesAddress: boolean,
+): Promise<string> {
+  const { node } = shop
+  const { i18n } = shop.branding
+  const { id, number, contact } = order
+  const whole = contact === undefined ? (await node.orders.get(id)).order : order
+  // An order without a contact can't be looked up.
+  const isPublic = !sharesAddress && whole.contact !== undefined
+  const recipient = isPublic ? null : toRecipient(whole)
+  const urls = getOrderLinks(shop).returnUrls(
+    // A shopper who returns to try again must not lose the address, which this provider has anyway.
+    { ...order, sharesAddress: recipient === null ? undefined : true },
+    // Round the time, so that a retry at another node has the same URLs, and so the same idempotency key.
+    Math.floor(node.clusterTime.calendarMs() / hourMs) * hourMs,
+  )
+  const page = {
+    ...urls,
+    recipient,
+    addressChangeIndex: whole.addressChangeIndex,
+    isPublic,
+    title: i18n.t('order.titleNumber', { number: number ?? '' }),
+    email: contact?.email || null,
+    locale: i18n.locale,
+  }
+  return (await node.gateways.startCheckout(id, page, gateway)) ?? urls.paidUrl
+}

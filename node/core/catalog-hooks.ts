@@ -10,15 +10,11 @@ type Hooks = {
    * @throws SoukError if the version is too far ahead.
    */
   waitForVersion(version: CatalogVersion): Promise<boolean>
-  /** Returns why this node's catalog is known to be wrong, or null. */
-  problem(): string | null
-  /** Reports that the scrubber found corrupt catalog rows. */
-  reportCorruption(reason: string): void
 }
 
 /** Connects the core to the catalog module. Without that module, the catalog stays empty at version 0. */
 export class CatalogHooks {
-  hooks: Hooks = { waitForVersion: async () => true, problem: () => null, reportCorruption: () => undefined }
+  hooks: Hooks = { waitForVersion: async () => true }
 
   attach(hooks: Hooks): void {
     this.hooks = hooks

@@ -9,6 +9,8 @@ export const coreCounters: CounterHelp = {
   commands_applied_total: 'Log entries applied.',
   commands_forwarded_total: 'Commands that this node forwarded to the primary.',
   state_divergences_total: 'Times that this node’s rows were corrupt or differed from the majority’s.',
+  catalog_repairs_total: 'Times that this non-voter replaced its corrupt catalog with a snapshot.',
+  catalog_alarms_total: 'Times that this non-voter’s catalog was corrupt again after a repair.',
   scrub_passes_total: 'Completed comparisons of all replicated rows with the voters.',
   slow_periods_total: 'Times that this node gave up its users because it was far slower than its peers.',
   log_disk_full_total: 'Times that the disk of log.db became full.',

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { requestsInFlightMax } from '../../http/core/server/load-shedder.ts'
-import { parseProduct } from '../../node/shop/catalog/canonical.ts'
 import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Sku } from '../../node/util/ids.ts'
@@ -23,7 +22,6 @@ import { needs, program } from '../harness/requirements.ts'
 import { placeGuestOrder } from '../http/admin-client.ts'
 import { root } from '../repository/sources.ts'
 import { SimBucket } from '../sim/machines/bucket.ts'
-import type { Host } from '../sim/machines/host.ts'
 import { wallStartMs } from '../sim/machines/scheduler.ts'
 import {
   findHighest,
@@ -102,14 +100,6 @@ async function orderWithMail({ app, cluster }: TestShop): Promise<void> {
   await placeGuestOrder(app, 'Ada')
 }
 
-/** Flips a bit in a stored product, and runs the scrubber. */
-function corruptProduct(host: Host): void {
-  const [text] = host.stores.shop.products.texts()
-  const product = parseProduct(text as string)
-  host.stores.shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
-  host.parts.catalogReplicator.scrubber.suspect()
-}
-
 /** A product gets an image that no member has. */
 async function referToLostImage({ cluster }: TestShop): Promise<void> {
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
@@ -140,13 +130,7 @@ const troubleCauses: { readonly [kind in TroubleKind]?: Cause } = {
     every(host.running.clock, 1_000, () => host.parts.siblings.observe('other', 'n9 at http://n9.test'))
   },
   'few-disks': leaveAlone,
-  halted: async ({ cluster }) => {
-    const host = cluster.host('n1')
-    corruptProduct(host)
-    await vi.waitFor(() => expect(host.parts.metrics.value('catalog_repairs_total')).toBe(1), waitMs)
-    await vi.waitFor(() => expect(host.api.cluster.view().halted).toBeNull(), waitMs)
-    corruptProduct(host)
-  },
+  halted: ({ cluster }) => cluster.host('n1').parts.raftDriver.haltDiverged('a test', { repair: false }),
   'data-diverged': ({ cluster }) =>
     cluster.host('n1').stores.connections.shop.run("INSERT INTO erased_accounts VALUES ('a0', 1)"),
   'backup-behind': fillBucket,

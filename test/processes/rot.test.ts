@@ -44,8 +44,8 @@ test('a corrupt row on a voter and on a non-voter is repaired from the other mem
       )
       await until(`${node} is well`, async () => (await fetchStatus(cluster, node)).halted === null)
       expect((await fetchStatus(cluster, node)).catalog).toEqual(catalog)
-      expect(await tryFetch(cluster, node, '/metrics')).toMatch(/souk_catalog_repairs_total\S* 1\b/)
-      expect(cluster.log(node)).toContain('do not match its digest')
+      expect(await tryFetch(cluster, node, '/metrics')).toMatch(/souk_state_divergences_total\S* 1\b/)
+      expect(cluster.log(node)).toContain("rows of table products differ from the majority's")
     }
   })
 })

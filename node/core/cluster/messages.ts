@@ -140,6 +140,7 @@ export const announcementSchema = z.object({
   term,
   primary: memberIdSchema,
   catalogVersion: index,
+  /** Only 1.0.0-rc.3 reads this field, and rejects an announcement without it. */
   catalogDigest: digestSchema,
   membersVersion: index,
   /** The Raft configuration, from which each member learns whether it should follow the log. */

@@ -18,10 +18,10 @@ export type Declaration = {
   /** False if backups omit the rows, because they describe this cluster and a restore starts a new one. */
   readonly backup?: false
   /**
-   * False if the scrubber must not compare the rows, because they differ between voters or another check
-   * covers them.
+   * False if the scrubber must not compare the rows, because they may differ between nodes. A list names the
+   * only columns to compare. Its first column must be unique, because the rows are read in that order.
    */
-  readonly scrub?: false
+  readonly scrub?: false | readonly string[]
   /**
    * Set for rows that change only with the catalog version. The catalog digest is computed from the `json`
    * column of the one table marked `source`; other catalog rows are marked `derived`.

@@ -39,12 +39,11 @@ export function provideSelfReport(core: Core): void {
     failureDetector.announce()
   })
   core.fields.provide(reportHeartbeat, () => {
-    const isDamaged = scrubber.hasUnrepairedDamage() || metrics.value('catalog_alarms_total') > 0
     const report = {
       ...observed,
       ...reportFailedCommand(core),
       // Unrepaired data corruption is reported as `damaged`, but does not take the node out of service.
-      trouble: draining.ownReason() ?? (isDamaged ? 'damaged' : null),
+      trouble: draining.ownReason() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
       repairs: metrics.value('catalog_repairs_total'),
       failedBackups: metrics.value('backups_failed_total'),
     }

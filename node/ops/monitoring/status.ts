@@ -76,7 +76,7 @@ export class StatusReporter {
         migrations: metrics.value('migrations_total'),
         merges: metrics.value('cart_merges_total'),
       },
-      halted: raftDriver.halted ?? this.#options.catalogHooks.hooks.problem(),
+      halted: raftDriver.halted ?? this.#options.scrubber.catalogDamage(),
       members: members
         .list()
         .map((member) => this.#describe(member))

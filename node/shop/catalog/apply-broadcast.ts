@@ -11,7 +11,7 @@ import type { CatalogRows } from './rows.ts'
  * - `agrees`: it is the current version, with the same digest.
  * - `stale`: it is older than the current version.
  * - `gap`: it is ahead. The node pulls the missing versions, or waits for the log to deliver them.
- * - `diverged`: the digests conflict, which triggers a scrub.
+ * - `diverged`: the digests conflict, so either this node's catalog or the version is corrupt.
  */
 export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
 

@@ -7,16 +7,6 @@ const index = z.int().min(0)
 /** Maximum catalog versions per pull response. A separate limit bounds the response's size in bytes. */
 export const versionsPerPullMax = 1_000
 
-/** Requests a voter's catalog digest at a version. */
-export const catalogDigestRpc = rpc('catalog-digest', {
-  request: z.object({ version: index }),
-  /**
-   * `digest` is null if the voter lacks the version. `isSound`: a recent check found the voter's catalog
-   * intact.
-   */
-  response: z.object({ digest: digestSchema.nullable(), isSound: z.boolean() }),
-})
-
 /** Returns the catalog versions after `afterVersion`, oldest first. */
 export const catalogPullRpc = rpc('catalog-pull', {
   request: z.object({

@@ -9,13 +9,7 @@ import { writeCatalog } from './commands.ts'
 import { CopyRequestTable } from './copy-requests-table.ts'
 import { HistoryTable, productEventTypes } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
-import {
-  catalogDigestRpc,
-  catalogPullRpc,
-  catalogTopic,
-  importJobsRpc,
-  importPreviewedRpc,
-} from './messages.ts'
+import { catalogPullRpc, catalogTopic, importJobsRpc, importPreviewedRpc } from './messages.ts'
 import { ProductTable, needsNoShipping } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { endDueSales } from './sale-expiry.ts'
@@ -25,13 +19,13 @@ import { VariantTable } from './variants-table.ts'
 export const catalogModule = defineModule({
   name: 'catalog',
   needs: [currencyModule, settingsModule, eventsModule],
-  rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
+  rpcs: [catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
   commands: [writeCatalog],
   tables: {
-    // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog
-    // digest.
-    products: { scope: 'every-node', catalog: 'source', scrub: false },
+    // The scrubber compares only these columns. A non-voter numbers its rows and computes their sort keys
+    // itself, so the other columns may differ from the voters'.
+    products: { scope: 'every-node', catalog: 'source', scrub: ['handle', 'json'] },
     variants: { scope: 'every-node', catalog: 'derived' },
     // No command reads these labels, so a damaged one is no reason to halt a node.
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
@@ -84,6 +78,7 @@ export const catalogModule = defineModule({
       CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
     ],
   },
+  runningDigest: new URL('./digest.ts', import.meta.url),
   rows: ({ connection }, { events }) => {
     const variants = new VariantTable(connection)
     return {
@@ -106,19 +101,11 @@ export const catalogModule = defineModule({
     catalog_versions_applied_total: 'Catalog versions applied, from the log or a broadcast.',
     catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
     catalog_divergences_total: 'Catalog digest mismatches.',
-    catalog_repairs_total: 'Times that this node replaced its diverged catalog with a snapshot.',
-    catalog_alarms_total:
-      'Times that the catalog diverged again after a repair. An operator must investigate.',
   },
   create: (core, { currency }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({ ...core, replicator: catalogReplicator, currency: currency.get })
-    const { scrubber } = catalogReplicator
-    core.catalogHooks.attach({
-      waitForVersion: (version) => catalog.waitForVersion(version),
-      problem: () => scrubber.problem(),
-      reportCorruption: (reason) => scrubber.markDamaged(reason),
-    })
+    core.catalogHooks.attach({ waitForVersion: (version) => catalog.waitForVersion(version) })
     const saleExpiry = { start: () => endDueSales(core) }
     return { catalogReplicator, catalog, saleExpiry, imports: new ImportFinder(core) }
   },

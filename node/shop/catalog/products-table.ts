@@ -37,8 +37,6 @@ export function hashProductRow(row: ProductRow): number {
 export class ProductTable {
   readonly #connection: Connection
   readonly #variants: VariantTable
-  /** Emitted before a product's row is written or deleted. */
-  readonly writing = new Emitter<[handle: Handle]>()
   /** Emitted when a product's row must be read again later. The transaction may still roll back. */
   readonly written = new Emitter<[id: number]>()
   #generation = 0
@@ -47,13 +45,7 @@ export class ProductTable {
     this.#variants = variants
     this.#connection = connection
     connection.onReset('products', () => this.invalidate())
-    connection.onStoring('products', (row) => {
-      const { id, handle } = row as { id: number; handle?: Handle }
-      // A new product can take the id of a deleted one.
-      const before = connection.one<{ handle: Handle }>('SELECT handle FROM products WHERE id = ?', id)
-      for (const each of new Set([before?.handle, handle])) if (each !== undefined) this.writing.emit(each)
-      this.written.emit(id)
-    })
+    connection.onStoring('products', (row) => this.written.emit((row as { id: number }).id))
   }
 
   /** Increases whenever product rows may have changed. What is derived from them is valid for one value. */
@@ -98,7 +90,6 @@ export class ProductTable {
     text = JSON.stringify(encodeProduct(product)),
     before = this.get(product.handle),
   ): void {
-    this.writing.emit(product.handle)
     const { handle, category, vendor, status } = product
     const title = titleKey(product.title)
     const tags = JSON.stringify(product.tags)
@@ -136,7 +127,6 @@ export class ProductTable {
     const sql = 'SELECT id, json FROM products WHERE handle = ?'
     const known = this.#connection.one<{ id: number; json: string }>(sql, handle)
     if (known === undefined) return
-    this.writing.emit(handle)
     this.#connection.run('DELETE FROM products WHERE id = ?', known.id)
     this.#variants.replace(parseProduct(known.json), null)
     this.#emitWritten(known.id)

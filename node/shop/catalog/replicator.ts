@@ -6,9 +6,8 @@ import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
+import type { CatalogVersion, MemberId } from '../../util/ids.ts'
 import { LagTracker } from '../../util/lag.ts'
-import { LruMap } from '../../util/lru.ts'
 import { RecentMax } from '../../util/recent-max.ts'
 import { Watermark, pause, yieldToEventLoop } from '../../util/timing.ts'
 import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
@@ -16,7 +15,6 @@ import { versionCreated } from './apply.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { CatalogScrubber } from './scrubber.ts'
 
 /**
  * Maximum size of the catalog versions in one pull, unless it has only one. They are applied in one turn:
@@ -47,11 +45,6 @@ const announcementTtlMs = 10_000
  * writes.
  */
 const behindAfterMs = 2_000
-/**
- * Maximum digests of broadcast catalog versions that are kept for comparison until the log delivers those
- * versions.
- */
-const pendingDigestsMax = 256
 /** A new node pulls a catalog of at most this many versions at once, because that costs little. */
 const smallCatalogVersionsMax = 10
 /** The longest that a new node waits for a full snapshot before it pulls the catalog after all. */
@@ -62,8 +55,6 @@ export const fullSnapshotWaitMsMax = 60_000
  */
 export class CatalogReplicator {
   readonly #options: Core<CatalogRows>
-  readonly scrubber: CatalogScrubber
-  readonly #pendingDigests = new LruMap<CatalogVersion, Digest>(pendingDigestsMax)
   readonly version: Watermark
   /** Emitted when the local catalog's version or digest changes. */
   readonly changed = new Emitter()
@@ -81,21 +72,14 @@ export class CatalogReplicator {
     this.version = new Watermark(options.clock, () => this.#state.version)
     this.#state = options.shop.versions.current()
     this.#announcedVersion = new RecentMax(announcementTtlMs, () => options.clock.monotonicMs())
-    this.scrubber = new CatalogScrubber({
-      ...options,
-      state: () => this.#state,
-      source: () => this.#pickSource(this.#state.version),
-    })
     options.raftDriver.applied.on((batch) => this.#onApplied(batch))
     options.shop.replaced.on(() => this.refresh())
-    for (const { received } of [options.announcer, options.failureDetector])
-      received.on((message) => this.observeVersion(message.catalogVersion, message.catalogDigest))
-    options.members.received.on((message) => this.observeVersion(message.catalogVersion))
+    for (const { received } of [options.announcer, options.failureDetector, options.members])
+      received.on((message) => this.#observeVersion(message.catalogVersion))
     options.failureDetector.report(() => ({
       catalogVersion: this.#state.version,
       catalogDigest: this.#state.digest,
     }))
-    options.readiness.add(() => this.scrubber.problem())
     options.readiness.add(() => {
       const highest = this.highestKnownVersion()
       return this.#state.version < highest ? `at catalog version ${this.#state.version} of ${highest}` : null
@@ -116,10 +100,6 @@ export class CatalogReplicator {
     })
   }
 
-  start(): void {
-    this.scrubber.start()
-  }
-
   /** Returns the version and digest of the local catalog. */
   state(): CatalogState {
     return this.#state
@@ -138,16 +118,12 @@ export class CatalogReplicator {
     this.changed.emit()
   }
 
-  /**
-   * Compares catalog versions from the log with the digests broadcast for them. On the primary, broadcasts
-   * them.
-   */
+  /** Counts the catalog versions that the log has delivered. On the primary, broadcasts them. */
   #onApplied(batch: readonly AppliedEntry[]): void {
     let changed = false
-    for (const { version, digest } of collectEffects(batch, versionCreated)) {
+    for (const { version } of collectEffects(batch, versionCreated)) {
       changed = true
       this.#options.metrics.add('catalog_versions_applied_total')
-      this.#checkPendingDigest(version, digest)
       if (this.#options.raftDriver.raft.role === 'primary') {
         this.#options.metrics.add('catalog_broadcasts_total')
         for (const record of this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1) ?? [])
@@ -158,12 +134,6 @@ export class CatalogReplicator {
       }
     }
     if (changed) this.refresh()
-  }
-
-  #checkPendingDigest(version: CatalogVersion, digest: Digest): void {
-    const pending = this.#pendingDigests.get(version)
-    this.#pendingDigests.delete(version)
-    if (pending !== undefined && pending !== digest) this.#reportDivergence(version, 'a broadcast')
   }
 
   #reportDivergence(version: CatalogVersion, against: string): void {
@@ -184,38 +154,27 @@ export class CatalogReplicator {
     const action = classifyVersion({ own: this.#state, feed, record })
     switch (action) {
       case 'apply':
-        return !this.#options.snapshots.holdsCatalog() && this.#apply(record) ? 'accept' : 'ignore'
+        return !this.#options.snapshots.holdsCatalog() && this.#apply(record, 'broadcast')
+          ? 'accept'
+          : 'ignore'
       case 'agrees':
         return 'accept'
       case 'stale':
         return 'ignore'
       case 'gap':
-        return this.#onGap(record, feed)
+        // The log will deliver this version to a voter, which lets gossip forward the broadcast meanwhile.
+        if (feed === 'log') return 'accept'
+        this.#schedulePull(0)
+        return 'ignore'
       case 'diverged':
         this.#reportDivergence(record.version, `a broadcast from ${from}`)
-        if (feed === 'broadcast') this.scrubber.suspect()
         return 'ignore'
     }
   }
 
-  #onGap(record: CatalogVersionRecord, feed: 'log' | 'broadcast'): GossipVerdict {
-    if (feed === 'broadcast') {
-      this.#schedulePull(0)
-      return 'ignore'
-    }
-    // The log will deliver this version. Keep its digest to compare then, and let gossip forward the
-    // broadcast.
-    this.#pendingDigests.set(record.version, record.digest)
-    return 'accept'
-  }
-
-  /**
-   * Handles a version announced by a peer: pulls if this node is behind, and scrubs if the digests differ.
-   */
-  observeVersion(version: CatalogVersion, digest?: string): void {
+  /** Handles a version that a peer has announced, and pulls if this node is behind. */
+  #observeVersion(version: CatalogVersion): void {
     this.#announcedVersion.observe(version)
-    if (version === this.#state.version && digest !== undefined && digest !== this.#state.digest)
-      this.scrubber.suspect()
     if (version > this.#state.version && !this.#options.primaryTracker.followsLog())
       this.#schedulePull(announcedDelayMs)
   }
@@ -229,15 +188,21 @@ export class CatalogReplicator {
     return this.#lag !== null && nowMs - this.#lag.sinceMs > behindAfterMs
   }
 
-  #apply(record: CatalogVersionRecord): boolean {
-    const { shop, logger, metrics, fatal } = this.#options
+  /**
+   * Stores the next version, and returns whether that has succeeded. A broadcast that does not fit the local
+   * catalog is dropped, and the version is pulled later. If the pulled version does not fit either, the local
+   * catalog is replaced. The scrubber would not notice this damage, because it can't compare a catalog that
+   * stays behind the voters'.
+   */
+  #apply(record: CatalogVersionRecord, via: 'broadcast' | 'pull'): boolean {
+    const { shop, logger, metrics, scrubber, fatal } = this.#options
     try {
       // No fsync is needed: the version is durable on the voters and can be pulled again.
       shop.transaction((tables) => applyVersion(tables, record), { isFlushed: false })
     } catch (error) {
       if (error instanceof CatalogDivergenceError) {
         this.#reportDivergence(record.version, error.message)
-        this.scrubber.suspect()
+        if (via === 'pull') scrubber.replaceDamagedCatalog(error.message)
       } else if (isSoukError(error)) {
         // The disk is full. The transaction was rolled back, and the next announcement triggers a retry.
         logger.error({ version: record.version, reason: error.message }, 'failed to store a catalog version')
@@ -259,9 +224,10 @@ export class CatalogReplicator {
   }
 
   #pull(): void {
-    const { clock, primaryTracker, snapshots, logger, random } = this.#options
+    const { clock, primaryTracker, scrubber, snapshots, logger, random } = this.#options
     if (primaryTracker.followsLog() || this.highestKnownVersion() <= this.#state.version) return
-    const isWaiting = snapshots.holdsCatalog() || this.#expectsFullSnapshot()
+    const isWaiting =
+      snapshots.holdsCatalog() || scrubber.catalogDamage() !== null || this.#expectsFullSnapshot()
     const source = isWaiting ? null : this.#pickSource(this.#state.version + 1)
     if (source === null) return this.#schedulePull(pullRetryDelayMs)
     this.#isPulling = true
@@ -312,12 +278,7 @@ export class CatalogReplicator {
       for (const record of response.versions) {
         const action = classifyVersion({ own: this.#state, feed: 'broadcast', record })
         if (action === 'stale') continue
-        if (action === 'diverged') {
-          this.#reportDivergence(record.version, `a pull from ${source}`)
-          this.scrubber.suspect()
-          return
-        }
-        if (action !== 'apply' || !this.#apply(record)) return
+        if (action === 'agrees' || action === 'gap' || !this.#apply(record, 'pull')) return
       }
       if (this.#state.version === afterVersion || this.#state.version >= response.version) return
     }

@@ -11,11 +11,6 @@ import { otherVariant, variant, type Mutant, type Scenario, type ScriptedSimulat
 
 /** Far longer than a broadcast takes on a healthy network. */
 const broadcastMs = 500
-/**
- * A node scrubs its rows once within two seconds of its start. After that, only the checker sees corrupt
- * rows.
- */
-const firstScrubMs = 3_000
 
 /**
  * Commits a catalog version that the non-voter n4 misses, and returns n4. Afterwards it can receive but not
@@ -24,7 +19,6 @@ const firstScrubMs = 3_000
 async function missVersion(simulation: ScriptedSimulation): Promise<Host> {
   const { cluster } = simulation
   const nonVoter = cluster.host('n4')
-  await cluster.runFor(firstScrubMs)
   simulation.isolate(nonVoter)
   await simulation.reprice(variant)
   await cluster.runFor(broadcastMs)

@@ -37,7 +37,7 @@ async function check(
   for (const [name, url] of Object.entries(runningDigests)) {
     const { runningDigest } = (await import(url)) as { runningDigest: RunningDigestSpec }
     if (!database.transaction(matchesDigest)(database, runningDigest))
-      return `damaged: its ${name} don't match their digest`
+      return `damaged: the rows of its ${name} don't match their digest`
   }
   return null
 }

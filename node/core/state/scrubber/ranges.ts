@@ -35,13 +35,13 @@ type Table = { readonly columns: readonly string[]; readonly keys: readonly stri
  */
 export class RowRanges {
   readonly #connection: Connection
-  readonly #skippedTables: readonly string[]
+  readonly #declarations: Layout['tables']
   readonly #metaFilter: string
   #tables: ReadonlyMap<string, Table> | null = null
 
   constructor(connection: Connection, { tables, meta }: Layout) {
     const isSkipped = ({ scrub }: Declaration): boolean => scrub === false
-    this.#skippedTables = select(tables, isSkipped)
+    this.#declarations = tables
     this.#metaFilter = `key NOT IN ('${select(meta, isSkipped).join("', '")}')`
     this.#connection = connection
     connection.onReset('migrations', () => (this.#tables = null))
@@ -91,7 +91,11 @@ export class RowRanges {
     let sizeBytes = 0
     const count =
       sizes.findIndex((rowSizeBytes) => (sizeBytes += rowSizeBytes) >= sizeBytesMax) + 1 || rowsMax
-    const rows = this.#connection.all<Row>(`SELECT * ${from}`, ...(after ?? []), count)
+    const rows = this.#connection.all<Row>(
+      `SELECT ${table.columns.map(quote).join(', ')} ${from}`,
+      ...(after ?? []),
+      count,
+    )
     return {
       digest: hash('sha256', JSON.stringify(rows), 'hex') as Digest,
       next: findNext(table, rows, count),
@@ -124,7 +128,7 @@ export class RowRanges {
         .all<{ name: string; type: string }>('PRAGMA main.table_list')
         .filter(
           ({ name, type }) =>
-            type === 'table' && !name.startsWith('sqlite_') && !this.#skippedTables.includes(name),
+            type === 'table' && !name.startsWith('sqlite_') && this.#declarations[name]?.scrub !== false,
         )
         .map(({ name }) => name)
         .sort()
@@ -134,6 +138,8 @@ export class RowRanges {
   }
 
   #describe(name: string): Table {
+    const listed = this.#declarations[name]?.scrub
+    if (listed) return { columns: listed, keys: listed.slice(0, 1) }
     const columns = this.#connection.all<Column>(`PRAGMA table_info(${quote(name)})`)
     const keys = columns.filter(({ pk }) => pk > 0).sort((one, other) => one.pk - other.pk)
     return { columns: columns.map((column) => column.name), keys: keys.map((column) => column.name) }

@@ -7,9 +7,9 @@
 import type { Environment } from '../../../util/environment.ts'
 import { ignoreExpected, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
-import { every, pause } from '../../../util/timing.ts'
-import type { CatalogHooks } from '../../catalog-hooks.ts'
+import { every, exponentialDelayMs, pause } from '../../../util/timing.ts'
 import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
+import type { Readiness } from '../../cluster/readiness.ts'
 import type { RaftDriver } from '../../log/driver.ts'
 import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
@@ -17,6 +17,7 @@ import { isMajority } from '../../raft/quorum.ts'
 import type { Applier } from '../applier.ts'
 import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
+import type { SnapshotTransfer } from '../snapshots/transfer.ts'
 import type { RowKey } from './ranges.ts'
 import { evaluateRange, type Round, type Sample, type Verdict } from './verdict.ts'
 
@@ -34,6 +35,8 @@ const pauseFactor = 4
  * with the snapshot or from a failing disk, so another replacement would not help.
  */
 const repairCooldownMs = 30 * 60_000
+/** Bounds of the backoff between a non-voter's attempts to install a catalog snapshot. */
+const pullBackoff = { minMs: 1_000, maxMs: 60_000 }
 /** Pause before each range of rows is compared, which limits the scrubber to about 5,000 rows a second. */
 const rangeDelayMs = 50
 const roundsMax = 10
@@ -50,10 +53,8 @@ type ScrubberOptions = Environment & {
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'halt' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
   applier: Pick<Applier, 'failed'>
-  /**
-   * Callbacks that report corrupt rows to the catalog module, which repairs them if this node is a non-voter.
-   */
-  catalogHooks: CatalogHooks
+  readiness: Pick<Readiness, 'add'>
+  snapshots: Pick<SnapshotTransfer, 'pullCatalog'>
   fatal: (error: unknown) => void
 }
 
@@ -74,6 +75,9 @@ export class Scrubber {
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
   #entryFailedAtMs = Number.NEGATIVE_INFINITY
+  #catalogReplacedAtMs = Number.NEGATIVE_INFINITY
+  /** Why this non-voter needs a catalog snapshot, or null. */
+  #catalogDamage: string | null = null
   /** The checks whose last run found corruption that could not be repaired. */
   readonly #unrepaired = new Set<'rows' | 'files'>()
 
@@ -81,6 +85,8 @@ export class Scrubber {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
     options.applier.failed.on((reason) => this.#onEntryFailed(reason))
+    options.readiness.add(() => this.#catalogDamage)
+    options.shop.replaced.on(() => this.#onReplaced())
     options.rpc.handle(scrubRangeRpc, async (_from, request) => {
       await this.#prefetch(request)
       return { sample: this.#sample(request) }
@@ -93,6 +99,11 @@ export class Scrubber {
   /** Returns whether the scrubber has found damage that it could not repair. */
   hasUnrepairedDamage(): boolean {
     return this.#unrepaired.size > 0
+  }
+
+  /** Returns why this non-voter's catalog is known to be wrong, or null. */
+  catalogDamage(): string | null {
+    return this.#catalogDamage
   }
 
   start(): void {
@@ -113,6 +124,14 @@ export class Scrubber {
     this.#fileReplacedAtMs = clock.monotonicMs()
     if (this.#stopServing(reason)) raftDriver.haltDiverged(reason, { repair: true })
     return true
+  }
+
+  /**
+   * Replaces the corrupt catalog of a non-voter with a voter's, in the background. Until then, the node
+   * reports that it is not ready. Does nothing if a replacement is already under way.
+   */
+  replaceDamagedCatalog(reason: string): void {
+    if (this.#catalogDamage === null) this.#stopServing(reason)
   }
 
   /** Records whether the last integrity check left corruption unrepaired, for `souk status`. */
@@ -190,8 +209,7 @@ export class Scrubber {
   }
 
   #canScrub(): boolean {
-    const { raftDriver, catalogHooks } = this.#options
-    return raftDriver.halted === null && catalogHooks.hooks.problem() === null && this.#hasPeers()
+    return this.#options.raftDriver.halted === null && this.#catalogDamage === null && this.#hasPeers()
   }
 
   #hasPeers(): boolean {
@@ -305,17 +323,55 @@ export class Scrubber {
   }
 
   /**
-   * Stops serving the corrupt rows. Returns true on a voter or learner, and false on a non-voter, where the
-   * catalog module repairs them.
+   * Stops serving the corrupt rows. A voter or learner halts, and the caller must request its snapshot. A
+   * non-voter begins to fetch a catalog snapshot. Returns whether this node has halted.
    */
   #stopServing(reason: string): boolean {
-    const { catalogHooks, raftDriver, metrics, logger, primaryTracker } = this.#options
+    const { fatal, raftDriver, metrics, logger, primaryTracker } = this.#options
     metrics.add('state_divergences_total')
     this.#unrepaired.clear()
     logger.error({ reason }, 'shop.db is damaged; its rows are not served until a snapshot has replaced them')
     if (primaryTracker.followsLog()) raftDriver.haltDiverged(reason, { repair: false })
-    else catalogHooks.hooks.reportCorruption(reason)
+    else if (this.#catalogDamage === null) this.#pullCatalog(reason).catch(fatal)
     return primaryTracker.followsLog()
+  }
+
+  /**
+   * Tries the catalog snapshots of random voters until one is installed. The voter need not scrub its own rows
+   * first: a non-voter can outvote nobody, and its next pass finds any damage that it has copied.
+   */
+  async #pullCatalog(reason: string): Promise<void> {
+    const { clock, logger, metrics, primaryTracker, raftDriver, random, snapshots } = this.#options
+    this.#catalogDamage = reason
+    const cooldownMs = this.#catalogReplacedAtMs + repairCooldownMs - clock.monotonicMs()
+    if (cooldownMs > 0) {
+      metrics.add('catalog_alarms_total')
+      this.#unrepaired.add('rows')
+      this.#catalogDamage = `${reason}, again after a repair; restart the node to retry now`
+      logger.error({ alarm: true }, this.#catalogDamage)
+      await pause(clock, cooldownMs)
+    }
+    for (let attempt = 1; this.#catalogDamage !== null; attempt += 1) {
+      // A node that has become a learner meanwhile needs a full snapshot.
+      if (primaryTracker.followsLog()) return raftDriver.haltDiverged(reason, { repair: true })
+      const voters = primaryTracker.voters()
+      const from = voters[Math.floor(random.next() * voters.length)]
+      try {
+        if (from !== undefined) return await snapshots.pullCatalog(from)
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        logger.warn({ from, reason: error.message }, 'failed to install a catalog snapshot; retrying')
+      }
+      await pause(clock, exponentialDelayMs(attempt, pullBackoff))
+    }
+  }
+
+  /** Ends the repair of a non-voter's catalog. Any snapshot does that, whoever has requested it. */
+  #onReplaced(): void {
+    if (this.#catalogDamage === null) return
+    this.#catalogDamage = null
+    this.#catalogReplacedAtMs = this.#options.clock.monotonicMs()
+    this.#options.metrics.add('catalog_repairs_total')
   }
 
   async #outvoted(reason: string): Promise<void> {
@@ -346,13 +402,13 @@ export class Scrubber {
 
   /**
    * Returns whether a pass that started within the last `withinMs` found this node's rows intact. If not,
-   * schedules a pass at full speed.
+   * schedules a pass at full speed. A sole voter has nobody to compare with, so its rows count as intact.
    */
   #isVerified(withinMs: number): boolean {
     const { clock, raftDriver } = this.#options
     if (raftDriver.halted !== null) return false
     const sinceMs = clock.monotonicMs() - withinMs
-    if (this.#verifiedAtMs >= sinceMs) return true
+    if (this.#verifiedAtMs >= sinceMs || !this.#hasPeers()) return true
     if (this.#wantedAfterMs <= this.#verifiedAtMs) {
       this.#wantedAfterMs = sinceMs
       this.#dueAtMs = sinceMs

@@ -5,7 +5,6 @@ import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { pause, overloaded } from '../../../util/timing.ts'
 import type { PrimaryTracker } from '../../cluster/primary-tracker.ts'
-import type { CatalogState } from '../../log/catalog-versions.ts'
 import type { Limits } from '../../log/limits.ts'
 import type { RequestOf } from '../../network/messages.ts'
 import type { RpcRouter } from '../../network/rpc.ts'
@@ -166,14 +165,8 @@ export class SnapshotTransfer {
     return this.#catalogPause !== null || this.#receiving?.kind === 'full'
   }
 
-  /**
-   * Downloads and installs a catalog snapshot from a peer, if `isAcceptable` approves the offered version and
-   * digest.
-   */
-  async pullCatalog(
-    from: MemberId,
-    isAcceptable: (offer: CatalogState) => Promise<boolean> = async () => true,
-  ): Promise<void> {
+  /** Downloads and installs a catalog snapshot from a peer. */
+  async pullCatalog(from: MemberId): Promise<void> {
     if (this.#receiving !== null || this.holdsCatalog()) throw busy()
     const { rpc } = this.#options
     const offer = await this.#retryOnTimeout(from, openTimeoutMs, (options) =>
@@ -184,11 +177,6 @@ export class SnapshotTransfer {
       throw new SoukError(
         'conflict',
         `the snapshot has catalog version ${offer.version}, older than ${own} here`,
-      )
-    if (!(await isAcceptable(offer)))
-      throw new SoukError(
-        'conflict',
-        `the snapshot of catalog version ${offer.version} differs from the voters' catalog`,
       )
     const received = this.#receive('catalog', from, offer)
     this.#keepOpen(from, offer.snapshot)

@@ -94,7 +94,7 @@ test('the background check finds a damaged list of free pages', async () => {
   expect(await findDamage([{ file }])).toHaveLength(1)
 })
 
-test('a background check finds a changed order or account by its digest, without other voters', async () => {
+test('a background check finds a changed order, account or product by its digest', async () => {
   const stores = openStores(temporaryDirectory(), options())
   onTestFinished(() => stores.close())
   const { shop } = stores.connections
@@ -120,10 +120,13 @@ test('a background check finds a changed order or account by its digest, without
   expect(shop.all('SELECT 1 FROM orders, accounts, addresses, linked_guests')).toHaveLength(1)
   expect(await check()).toEqual([])
   shop.run(`UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`)
-  expect(await check()).toEqual(["damaged: its accounts don't match their digest"])
+  expect(await check()).toEqual(["damaged: the rows of its accounts don't match their digest"])
   shop.run(`UPDATE accounts SET json = replace(json, '"h3"', '"h1"')`)
   shop.run(`UPDATE orders SET json = replace(json, '"total":2000', '"total":6000')`)
-  expect(await check()).toEqual(["damaged: its orders don't match their digest"])
+  expect(await check()).toEqual(["damaged: the rows of its orders don't match their digest"])
+  shop.run(`UPDATE orders SET json = replace(json, '"total":6000', '"total":2000')`)
+  shop.run(`UPDATE products SET json = replace(json, '"title":"', '"title":"?')`)
+  expect(await check()).toEqual(["damaged: the rows of its catalog don't match their digest"])
 })
 
 test.for([

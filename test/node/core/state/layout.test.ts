@@ -83,7 +83,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'does not scrub',
     ({ scrub }) => scrub === false,
-    `catalog_versions command_results idempotency_results former_variants products
+    `catalog_versions command_results idempotency_results former_variants
      accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms
      orders_digest state_digests generations log_checksum replay_barrier`,
   ],

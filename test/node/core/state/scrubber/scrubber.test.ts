@@ -8,9 +8,10 @@ import {
   type ClusterSpec,
   type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
-import { merge, variant, variantId } from '../../../../fixtures/stores.ts'
+import { merge, variant } from '../../../../fixtures/stores.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { Customer } from '../../../shop/orders/customer.ts'
+import { damage, wrongTitle } from './damage.ts'
 
 type Shop = { cluster: SimulatedCluster; customer: Customer; primary: Host; others: [Host, Host, ...Host[]] }
 
@@ -33,17 +34,6 @@ async function openShop(nodes = 3, choice: ClusterSpec = {}): Promise<Shop> {
   }
 }
 
-/** Changes rows without running triggers, like a failing disk. */
-function damage(host: Host, sql: string): void {
-  const { database } = host.stores.connections.shop
-  const triggers = database
-    .prepare<[], { name: string; sql: string }>("SELECT name, sql FROM sqlite_schema WHERE type = 'trigger'")
-    .all()
-  for (const { name } of triggers) database.exec(`DROP TRIGGER ${name}`)
-  expect(database.prepare(sql).run().changes).toBeGreaterThan(0)
-  for (const trigger of triggers) database.exec(trigger.sql)
-}
-
 function readRows(host: Host, table: string): unknown[] {
   const filter = table === 'meta' ? "WHERE key = 'order_number'" : ''
   return host.stores.connections.shop.all(`SELECT * FROM ${table} ${filter}`)
@@ -59,6 +49,7 @@ const wrongHash = `UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`
 test.for([
   ['orders', wrongTotal],
   ['accounts', wrongHash],
+  ['products', wrongTitle],
   ['order_contacts', "UPDATE order_contacts SET note = 'Ring twicd'"],
   ['sold', 'DELETE FROM sold'],
   ['order_hours', 'UPDATE order_hours SET total = total + 64'],
@@ -177,17 +168,7 @@ test('a table that the voters of an older release do not compare is skipped', as
   damage(victim, wrongTotal)
   await cluster.waitFor('it halts', () => isHalted(victim))
   await cluster.waitFor('it is repaired', () => !isHalted(victim))
-})
-
-test('a non-voter with a wrong price installs a catalog snapshot', async () => {
-  const { cluster } = await openShop(4, { eligible: 3 })
-  const victim = cluster.host('n4')
-  const intact = readRows(victim, 'variants')
-  damage(victim, "UPDATE variants SET price = 3000 WHERE id = 'LAMP'")
-  await cluster.waitFor('it is not ready', () => !victim.api.cluster.ready().ready)
-  await cluster.waitFor('it is ready again', () => victim.api.cluster.ready().ready)
-  expect(readRows(victim, 'variants')).toEqual(intact)
-  expect(victim.stores.shop.variants.get(variantId('LAMP'))?.price).toBe(1_000)
+  expect(readRows(victim, 'orders')).toEqual(readRows(primary, 'orders'))
 })
 
 test('rows that keep changing back and forth cause no false positive', async () => {

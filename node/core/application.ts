@@ -2,26 +2,24 @@ import { assert } from '../util/errors.ts'
 import { clusterCommands } from './cluster/commands.ts'
 import { withFields, type Fields } from './cluster/fields.ts'
 import { clusterRpcs, clusterTopics } from './cluster/messages.ts'
+import type { Core } from './core.ts'
 import { homeRpcs } from './homes/messages.ts'
 import type { AnyCommand } from './log/commands.ts'
 import { logRpcs } from './log/messages.ts'
-import type { Events, Module, Services } from './module.ts'
+import type { Module, Services } from './module.ts'
 import type { Protocol, Rpc, Topic } from './network/messages.ts'
 import { CommandTable } from './state/commands.ts'
-import { createLayout, type Layout } from './state/layout.ts'
+import { coreStorage } from './state/core-schema.ts'
+import type { StateDefinition } from './state/definition.ts'
+import { createLayout } from './state/layout.ts'
 import { stateRpcs } from './state/messages.ts'
-import type { Core } from './wiring.ts'
 
 /** The modules that a node runs, and everything that the core derives from them. */
-export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol & {
-  /** In dependency order, which is also the order in which they are created and started. */
-  readonly modules: Modules
-  readonly layout: Layout
-  /** The fields that the modules add to messages of the core. */
-  readonly fields: readonly Fields[]
-  readonly commands: CommandTable
-  readonly events: readonly Events[]
-}
+export type Application<Modules extends readonly Module[] = readonly Module[]> = Protocol &
+  StateDefinition<Modules> & {
+    /** The fields that the modules add to messages of the core. */
+    readonly fields: readonly Fields[]
+  }
 
 /**
  * Combines modules into an application.
@@ -70,7 +68,7 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
     featureLevel,
     modules.flatMap((module) => module.observe?.bind(module) ?? []),
   )
-  const layout = createLayout(modules)
+  const layout = createLayout([coreStorage, ...modules])
   for (const [table, { columns }] of Object.entries(layout.columns))
     for (const { name, level } of columns)
       assert(level <= featureLevel, `the application has the feature level of ${table}.${name}`)

@@ -1,5 +1,5 @@
 import type { Collector, CounterHelp } from '../util/metrics.ts'
-import type { Core } from './wiring.ts'
+import type { Core } from './core.ts'
 
 /** The counters of the core. Modules declare theirs in `counters`. */
 export const coreCounters: CounterHelp = {

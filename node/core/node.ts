@@ -8,6 +8,7 @@ import { createServices, type Application } from './application.ts'
 import { MessageFields } from './cluster/fields.ts'
 import { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { prepareStores } from './cluster/joining/crash-recovery.ts'
+import type { Core } from './core.ts'
 import { productionLimits } from './log/limits.ts'
 import { coreCollector, coreCounters } from './metrics.ts'
 import type { Combined, Module } from './module.ts'
@@ -17,7 +18,7 @@ import type { PeerInfo, TransportHandlers } from './network/port.ts'
 import { RpcRouter } from './network/rpc.ts'
 import type { CoreOptions } from './options.ts'
 import { ignoreDiskFull } from './sqlite/disk-full.ts'
-import { wireCore, type Core } from './wiring.ts'
+import { wireCore } from './wiring.ts'
 
 /** How long shutdown waits for another voter to take over as primary. It is longer than an election takes. */
 const transferTimeoutMs = 2_500

@@ -4,7 +4,6 @@
 
 import type { Environment } from '../util/environment.ts'
 import { TroubleRegistry } from '../util/troubles.ts'
-import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'
 import { ChangeStreams } from './cluster/changes.ts'
 import { ClusterControlService } from './cluster/control.ts'
@@ -31,18 +30,20 @@ import { Hold } from './cluster/timelines/hold.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
 import { UpgradeService } from './cluster/upgrades.ts'
 import { UserEventBus } from './cluster/user-events.ts'
+import type { Core } from './core.ts'
 import { Homes } from './homes/homes.ts'
 import { Rebalancer } from './homes/rebalancer.ts'
+import { CatalogHooks } from './log/catalog-hooks.ts'
 import { LogClient } from './log/client.ts'
 import { ClusterClock } from './log/cluster-clock.ts'
 import { RaftDriver } from './log/driver.ts'
 import type { Limits } from './log/limits.ts'
+import { Readers } from './log/readers.ts'
 import { RpcRouter } from './network/rpc.ts'
 import type { CoreOptions } from './options.ts'
 import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
 import { CrashGuard } from './state/crash-guard.ts'
-import type { Stores } from './state/databases.ts'
 import { Evaluator } from './state/evaluator.ts'
 import { ReportRunner } from './state/reports/runner.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
@@ -60,34 +61,42 @@ type Options = CoreOptions &
   }
 
 /**
- * The services of the core, as a module gets them. `Rows` and `LocalRows` are the tables that the module can
- * see.
+ * Builds the log and the state machine. The clock and the crash guard also need the heartbeats of the other
+ * members, but the failure detector is built on the log. So `getCluster` returns the layer above, and must
+ * not be called during construction.
  */
-export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCore>['core'] & {
-  readonly stores: Stores<Rows, LocalRows>
-  readonly shop: Rows
-}
-
-function wireLog(options: Options) {
+function wireLog(
+  options: Options,
+  getCluster: () => Pick<Core, 'failureDetector' | 'members' | 'primaryTracker'>,
+) {
   const { log, shop, local } = options.stores
-  const clusterTime = new ClusterClock({ ...options, shop })
+  const clusterTime = new ClusterClock({
+    ...options,
+    shop,
+    readPeerClocks: () => {
+      const { failureDetector, primaryTracker } = getCluster()
+      const wallsMs = failureDetector.readPeerWallsMs()
+      return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
+    },
+  })
   const hold = new Hold(options)
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime, hold }
   const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log })
-  const crashGuard = new CrashGuard({ ...base, local })
+  const crashGuard = new CrashGuard({
+    ...base,
+    local,
+    listPeerCrashes: () => {
+      const { failureDetector, members } = getCluster()
+      const peers = members.list().filter(({ id }) => id !== base.selfId)
+      return peers.flatMap(({ id }) => failureDetector.lastHeartbeat(id)?.crashes ?? [])
+    },
+  })
   const evaluator = new Evaluator({ ...base, crashGuard })
-  /**
-   * Each returns the index after which it still needs the log, or null. Compaction waits for them, within its
-   * limits.
-   */
-  const logReaders = new Set([() => snapshotStore.pinnedIndex()])
-  const oldestRead = () => {
-    let oldest = Infinity
-    for (const read of logReaders) oldest = Math.min(oldest, read() ?? Infinity)
-    return oldest === Infinity ? null : oldest
-  }
-  const raftDriver = new RaftDriver({ ...base, applier, evaluator, oldestRead })
+  const logReaders = new Readers()
+  logReaders.add(() => snapshotStore.pinnedIndex())
+  shop.versions.readers.add(() => snapshotStore.pinnedVersion())
+  const raftDriver = new RaftDriver({ ...base, applier, evaluator, oldestRead: () => logReaders.oldest() })
   raftDriver.applied.on(() => clusterTime.onApplied())
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
@@ -125,14 +134,6 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
     const crashes = base.crashGuard.listOwn()
     return crashes.length === 0 ? {} : { crashes }
   })
-  base.crashGuard.listOthers = () =>
-    members
-      .list()
-      .flatMap(({ id }) => (id !== base.selfId && failureDetector.lastHeartbeat(id)?.crashes) || [])
-  base.clusterTime.readPeerClocks = () => {
-    const wallsMs = failureDetector.livePeers().flatMap((id) => failureDetector.readWallMs(id) ?? [])
-    return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
-  }
   const roundTrips = new RoundTrips({ ...base, members, primaryTracker })
   const cluster = { ...base, members, announcer, primaryTracker, failureDetector, roundTrips }
   const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
@@ -156,8 +157,8 @@ function wireMembership(base: ReturnType<typeof wireLog>) {
 }
 
 /** Returns the core, and its background services in the order in which they start. */
-export function wireCore(options: Options) {
-  const cluster = wireMembership(wireLog(options))
+export function wireCore(options: Options): { core: Core; background: object[] } {
+  const cluster: ReturnType<typeof wireMembership> = wireMembership(wireLog(options, () => cluster))
   const { members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver } = cluster
   const reconciler = new Reconciler(cluster)
   const scrubber = new Scrubber(cluster)

@@ -4,9 +4,18 @@
  */
 
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
-import type { ScenarioRecord } from './checkers/scenarios.ts'
 import type { AbilityName } from './harness/abilities.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
+
+/** What a scripted fault has observed. The values are JSON. */
+export type ScenarioRecord = {
+  readonly kind: 'downtime' | 'restore with open orders'
+  readonly observations: readonly {
+    readonly what: string
+    readonly actual: unknown
+    readonly expected: unknown
+  }[]
+}
 
 /**
  * `fail` means that the request had no effect (such as a 503), `unknown` that it may have had one (such as a

@@ -1,9 +1,15 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
+import type { RaftDriver } from '../log/driver.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import { isFarAhead } from '../raft/types.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { MessageFields } from './fields.ts'
+import type { ClusterRows } from './members-table.ts'
+import type { Members } from './members.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
 
 /**
@@ -22,7 +28,14 @@ type Announcement = MessageOf<typeof announcementTopic>
 /** An announcement, and the monotonic time of its arrival. */
 type ReceivedAnnouncement = Announcement & { readonly receivedAtMs: number }
 
-type AnnouncerOptions = Dependencies<'clusterTime' | 'fields' | 'members' | 'raftDriver' | 'rpc' | 'shop'>
+type AnnouncerOptions = Environment & {
+  clusterTime: ClusterClock
+  fields: MessageFields
+  members: Members
+  raftDriver: RaftDriver
+  rpc: RpcRouter
+  shop: ClusterRows
+}
 
 /**
  * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A

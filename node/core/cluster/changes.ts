@@ -4,13 +4,19 @@
  */
 
 import { z } from 'zod'
+import type { Environment } from '../../util/environment.ts'
 import { assert } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { ChangePuller, type ChangePage, type ChangePullerContext } from '../log/change-puller.ts'
+import type { RaftDriver } from '../log/driver.ts'
 import { rpc, type Rpc } from '../network/messages.ts'
-import type { Dependencies } from './dependencies.ts'
-import { fields, type Fields } from './fields.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { Announcer } from './announcements.ts'
+import { fields, type Fields, type MessageFields } from './fields.ts'
+import type { ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
 import { announcementSchema } from './messages.ts'
+import type { Replication } from './replication.ts'
 
 const index = z.int().min(0)
 
@@ -92,7 +98,15 @@ type Follower<Request, Page> = {
 }
 
 type Options = ChangePullerContext &
-  Dependencies<'announcer' | 'fields' | 'members' | 'raftDriver' | 'replication' | 'rpc' | 'stores'>
+  Environment & {
+    announcer: Announcer
+    fields: MessageFields
+    members: Members
+    raftDriver: RaftDriver
+    replication: Replication
+    rpc: RpcRouter
+    stores: ClusterStores
+  }
 
 /** Announces, serves and pulls the modules' change streams, and reports their backlogs. */
 export class ChangeStreams {

@@ -1,14 +1,22 @@
 import { Emitter } from '../../util/emitter.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { Environment } from '../../util/environment.ts'
+import { SoukError, isSoukError, assert } from '../../util/errors.ts'
 import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
+import type { LogClient } from '../log/client.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
 import type { CommandDefinition } from '../log/commands.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import { preferMember, removeMember, retireMember, updateMember } from './commands.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { Admission } from './joining/admission.ts'
+import type { Members } from './members.ts'
 import { confirmClocksRpc, joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
-import type { Primary } from './primary-tracker.ts'
+import type { Primary, PrimaryTracker } from './primary-tracker.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
+import type { Replication } from './replication.ts'
 
 /** The timeout for transferring the primary role to another voter, which normally takes a few round trips. */
 const transferTimeoutMs = 4_000
@@ -36,17 +44,17 @@ const logLevelTimeoutMs = 2_000
 /** The fields of a member that an operator can change. */
 export type MemberPatch = { eligible?: boolean; draining?: boolean; capacity?: number; replaceable?: boolean }
 
-type ClusterControlOptions = Dependencies<
-  | 'admission'
-  | 'clusterTime'
-  | 'failureDetector'
-  | 'log'
-  | 'members'
-  | 'primaryTracker'
-  | 'raftDriver'
-  | 'replication'
-  | 'rpc'
->
+type ClusterControlOptions = Environment & {
+  admission: Admission
+  clusterTime: ClusterClock
+  failureDetector: FailureDetector
+  log: LogClient
+  members: Members
+  primaryTracker: PrimaryTracker
+  raftDriver: RaftDriver
+  replication: Replication
+  rpc: RpcRouter
+}
 
 /**
  * Carries out operator actions: transfer the primary role, update or remove a member, and set a member's log
@@ -56,10 +64,7 @@ export class ClusterControlService {
   readonly #options: ClusterControlOptions
   /** Emitted when an operator sets this node's log level. */
   readonly logLevelRequested = new Emitter<[level: LogLevel]>()
-  /**
-   * Returns advice for the operator if the quorum is lost, otherwise null. A module replaces this default.
-   */
-  explainLostQuorum = (): string | null => null
+  #explainLostQuorum: (() => string | null) | null = null
 
   constructor(options: ClusterControlOptions) {
     this.#options = options
@@ -77,6 +82,15 @@ export class ClusterControlService {
     options.rpc.handle(joinRpc, (from, request) =>
       this.#withRemedy(() => options.admission.admit(from, request)),
     )
+  }
+
+  /**
+   * Adds advice for the operator to the `no-primary` errors of this service. `explain` must return the advice
+   * if the quorum is lost, and otherwise null.
+   */
+  attachAdvice(explain: () => string | null): void {
+    assert(this.#explainLostQuorum === null, 'only one module can attach advice')
+    this.#explainLostQuorum = explain
   }
 
   /**
@@ -229,8 +243,8 @@ export class ClusterControlService {
     try {
       return await work()
     } catch (error) {
-      const remedy = isSoukError(error) && error.code === 'no-primary' ? this.explainLostQuorum() : null
-      throw remedy === null ? error : new SoukError('no-primary', remedy)
+      const remedy = isSoukError(error) && error.code === 'no-primary' ? this.#explainLostQuorum?.() : null
+      throw remedy ? new SoukError('no-primary', remedy) : error
     }
   }
 

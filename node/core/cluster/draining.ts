@@ -1,6 +1,11 @@
+import type { Environment } from '../../util/environment.ts'
 import type { MemberId } from '../../util/ids.ts'
+import type { RaftDriver } from '../log/driver.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
+import type { Readiness } from './readiness.ts'
 
 /**
  * Why a member drains (gives its users and the primary role to other members) without an operator's request.
@@ -36,7 +41,13 @@ const retryDelayMs = 5_000
  */
 const spaceMinBytes = 1024 * 1024
 
-type DrainTrackerOptions = Dependencies<'failureDetector' | 'members' | 'raftDriver' | 'readiness' | 'stores'>
+type DrainTrackerOptions = Environment & {
+  failureDetector: FailureDetector
+  members: Members
+  raftDriver: RaftDriver
+  readiness: Readiness
+  stores: ClusterStores
+}
 
 /** Tracks which members are draining, that is, giving their users and the primary role to other members. */
 export class DrainTracker {

@@ -1,10 +1,16 @@
 import { emptyDigest } from '../../util/digest.ts'
 import { Emitter } from '../../util/emitter.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { alignedDelayMs } from '../../util/timing.ts'
+import type { RaftDriver } from '../log/driver.ts'
 import type { GossipVerdict, MessageOf } from '../network/messages.ts'
-import type { PeerInfo } from '../network/port.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { PeerInfo, Transport } from '../network/port.ts'
+import type { RpcRouter } from '../network/rpc.ts'
+import type { MessageFields } from './fields.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import type { ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
 import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 
 const heartbeatIntervalMs = 1_000
@@ -76,9 +82,15 @@ const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   backlogs: [],
 }
 
-type FailureDetectorOptions = Dependencies<
-  'fields' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores' | 'transport'
->
+type FailureDetectorOptions = Environment & {
+  fields: MessageFields
+  incarnations: IncarnationTracker
+  members: Members
+  raftDriver: RaftDriver
+  rpc: RpcRouter
+  stores: ClusterStores
+  transport: Transport
+}
 
 /**
  * Sends heartbeats and tracks which members are alive. Liveness is only a hint; safety never depends on it.
@@ -139,6 +151,11 @@ export class FailureDetector {
   readWallMs(id: MemberId): number | null {
     const heartbeat = this.alive(id) ? this.lastHeartbeat(id) : null
     return heartbeat && heartbeat.wallMs + this.#options.clock.monotonicMs() - heartbeat.receivedAtMs
+  }
+
+  /** Returns what the wall clocks of the other live members show now. */
+  readPeerWallsMs(): number[] {
+    return this.livePeers().flatMap((id) => this.readWallMs(id) ?? [])
   }
 
   /**

@@ -1,6 +1,12 @@
+import type { Environment } from '../../util/environment.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { Transport } from '../network/port.ts'
+import type { DrainTracker } from './draining.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { Members } from './members.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
+import type { Readiness } from './readiness.ts'
 
 const pollIntervalMs = 1_000
 /**
@@ -18,9 +24,14 @@ const cutPollsMin = 5
 /** The names of the two members at the ends of a link. */
 type Ends = readonly [string, string]
 
-type LinkMonitorOptions = Dependencies<
-  'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'transport'
->
+type LinkMonitorOptions = Environment & {
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  members: Members
+  primaryTracker: PrimaryTracker
+  readiness: Readiness
+  transport: Transport
+}
 
 /**
  * Exchanges link states in heartbeats, and takes this node out of service while it has no route to the

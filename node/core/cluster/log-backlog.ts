@@ -1,12 +1,19 @@
+import type { Environment } from '../../util/environment.ts'
 import { LagTracker } from '../../util/lag.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { Announcer } from './announcements.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
 import type { BacklogSource } from './replication.ts'
 
 /**
  * Reports the committed entries that a voter or learner has not applied, even while it waits for a snapshot.
  */
 export function createLogBacklog(
-  options: Dependencies<'announcer' | 'primaryTracker' | 'raftDriver'>,
+  options: Environment & {
+    announcer: Announcer
+    primaryTracker: PrimaryTracker
+    raftDriver: RaftDriver
+  },
 ): BacklogSource {
   const { announcer, clock, raftDriver, selfId, primaryTracker } = options
   const lag = new LagTracker(clock)

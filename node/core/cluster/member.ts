@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import type { Environment } from '../../util/environment.ts'
 import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '../../util/id-schemas.ts'
 import type { NodeName } from '../../util/ids.ts'
 import { releaseSchema } from '../log/feature-level.ts'
-import type { Dependencies } from './dependencies.ts'
 
 /** The name and public URL of a node. */
 export type NodeAddress = { readonly node: NodeName; readonly url: string }
@@ -55,7 +55,12 @@ export const memberJoinSchema = memberRecordSchema.omit({
 export type MemberJoin = z.infer<typeof memberJoinSchema>
 
 /** Returns this node's declaration, built from its flags. */
-export function describeSelf(options: Dependencies<'commands' | 'release'>): MemberJoin {
+export function describeSelf(
+  options: Environment & {
+    commands: { featureLevel: number }
+    release: string
+  },
+): MemberJoin {
   const { selfId, nodeConfig, commands, release } = options
   const { node, nodeUrl: url, p2p, eligible, capacity, zone } = nodeConfig
   const member = { id: selfId, node, url, p2p, eligible, capacity, level: commands.featureLevel, release }

@@ -1,15 +1,20 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { Environment } from '../../util/environment.ts'
 import { StorageError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
+import type { RaftDriver } from '../log/driver.ts'
 import type { ClusterLevel } from '../log/feature-level.ts'
 import { collectEffects } from '../log/outcome.ts'
+import type { Transport } from '../network/port.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import { membersChanged } from './commands.ts'
-import type { Dependencies } from './dependencies.ts'
 import { RejectionMonitor } from './joining/rejection-monitor.ts'
 import { TrustedSources } from './joining/trusted-sources.ts'
 import type { MemberRecord, NodeAddress } from './member.ts'
-import type { Placement } from './members-table.ts'
+import type { Placement, ClusterStores } from './members-table.ts'
 import { membersRpc, type MemberList } from './messages.ts'
+import type { Hold } from './timelines/hold.ts'
 
 const memberListTimeoutMs = 1_500
 /**
@@ -27,7 +32,14 @@ type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed' | 'cl
   placements: readonly Placement[]
 }
 
-type MembersOptions = Dependencies<'clusterTime' | 'hold' | 'raftDriver' | 'rpc' | 'stores' | 'transport'>
+type MembersOptions = Environment & {
+  clusterTime: ClusterClock
+  hold: Hold
+  raftDriver: RaftDriver
+  rpc: RpcRouter
+  stores: ClusterStores
+  transport: Transport
+}
 
 /** The member list. Voters read it from the log; non-voters fetch the newest version from any member. */
 export class Members {

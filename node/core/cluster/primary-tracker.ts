@@ -1,10 +1,17 @@
 import { Emitter } from '../../util/emitter.ts'
+import type { Environment } from '../../util/environment.ts'
 import type { MemberId, Term } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
+import type { RaftDriver } from '../log/driver.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { ignoreDiskFull } from '../sqlite/disk-full.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { Announcer } from './announcements.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
+import type { ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
 import { snapshotRequestRpc } from './messages.ts'
+import type { Hold } from './timelines/hold.ts'
 
 /**
  * How often to check whether the known primary has changed. Polled, because an announcement expires silently.
@@ -19,9 +26,15 @@ const snapshotRequestIntervalMs = 2_000
 const snapshotRequestTimeoutMs = 1_000
 const diskFullRetryDelayMs = 500
 
-type PrimaryTrackerOptions = Dependencies<
-  'announcer' | 'hold' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores'
->
+type PrimaryTrackerOptions = Environment & {
+  announcer: Announcer
+  hold: Hold
+  incarnations: IncarnationTracker
+  members: Members
+  raftDriver: RaftDriver
+  rpc: RpcRouter
+  stores: ClusterStores
+}
 
 /** A primary and its term. */
 export type Primary = { readonly id: MemberId; readonly term: Term }

@@ -1,15 +1,24 @@
+import type { Environment } from '../../util/environment.ts'
 import { SoukError, ignoreExpected, isSoukError } from '../../util/errors.ts'
-import type { CommandId, MemberId } from '../../util/ids.ts'
+import type { CommandId, MemberId, LogIndex } from '../../util/ids.ts'
 import { every, noPrimary } from '../../util/timing.ts'
-import { clusterTimePersistIntervalMs } from '../log/cluster-clock.ts'
+import type { LogClient } from '../log/client.ts'
+import { clusterTimePersistIntervalMs, type ClusterClock } from '../log/cluster-clock.ts'
 import type { RaftDriver } from '../log/driver.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import { isMajority } from '../raft/quorum.ts'
 import { WeightController } from './capacity/weights.ts'
 import { createCluster, createClusterSchema, persistClusterTime } from './commands.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { DrainTracker } from './draining.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { MessageFields } from './fields.ts'
+import type { IncarnationTracker } from './incarnations/incarnations.ts'
 import { slowDelayMsMin } from './latency/verdict.ts'
 import { describeSelf } from './member.ts'
+import type { ClusterRows, ClusterStores } from './members-table.ts'
+import type { Members } from './members.ts'
 import { snapshotRequestRpc } from './messages.ts'
+import type { PrimaryTracker } from './primary-tracker.ts'
 import { nextVoterChange } from './voters.ts'
 
 /**
@@ -25,23 +34,24 @@ const idleCheckIntervalMs = 10_000
 /** Backoff after a failed snapshot transfer, for example to a member with a full disk. */
 const snapshotRetryDelayMs = 1_000
 
-type ReconcilerOptions = Dependencies<
-  | 'clusterTime'
-  | 'commands'
-  | 'draining'
-  | 'failureDetector'
-  | 'fields'
-  | 'incarnations'
-  | 'log'
-  | 'members'
-  | 'primaryTracker'
-  | 'raftDriver'
-  | 'release'
-  | 'rpc'
-  | 'shop'
-  | 'snapshots'
-  | 'stores'
->
+type ReconcilerOptions = Environment & {
+  clusterTime: ClusterClock
+  commands: { featureLevel: number }
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  fields: MessageFields
+  incarnations: IncarnationTracker
+  log: LogClient
+  members: Members
+  primaryTracker: PrimaryTracker
+  raftDriver: RaftDriver
+  release: string
+  rpc: RpcRouter
+  shop: ClusterRows
+  /** `send` transfers a full snapshot to a member, and resolves with the snapshot's log index. */
+  snapshots: { send(to: MemberId): Promise<LogIndex> }
+  stores: ClusterStores
+}
 
 /**
  * The primary's control loop: creates the cluster, keeps the set of voters right, transfers leadership when

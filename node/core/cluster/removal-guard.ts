@@ -1,10 +1,14 @@
+import type { Environment } from '../../util/environment.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import { findPulling, formatReports, formatUnavailable, type BacklogReport } from './backlog.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { FailureDetector } from './failure-detector.ts'
 import type { MemberRecord } from './member.ts'
+import type { Members } from './members.ts'
 import { backlogsRpc } from './messages.ts'
+import type { Replication } from './replication.ts'
 
 /**
  * How long the removal of a member waits for the others to copy its data before the removal fails. The time
@@ -14,7 +18,12 @@ const waitMs = 5_000
 const pollIntervalMs = 250
 const requestTimeoutMs = 2_500
 
-type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
+type RemovalGuardContext = Environment & {
+  failureDetector: FailureDetector
+  members: Members
+  replication: Replication
+  rpc: RpcRouter
+}
 
 /**
  * Asks a member what data it still lacks, because its heartbeat may be a second old. Returns nothing if it is

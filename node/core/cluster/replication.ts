@@ -1,7 +1,11 @@
+import type { Environment } from '../../util/environment.ts'
 import { assert } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import type { Backlog, DataKind } from './backlog.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { DrainTracker } from './draining.ts'
+import type { FailureDetector } from './failure-detector.ts'
+import type { Members } from './members.ts'
 import { backlogsRpc } from './messages.ts'
 
 /** A module's report on one kind of data. */
@@ -15,7 +19,12 @@ export type BacklogSource = {
   compareWith?(member: MemberId): Promise<void>
 }
 
-type ReplicationOptions = Dependencies<'draining' | 'failureDetector' | 'members' | 'rpc'>
+type ReplicationOptions = Environment & {
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  members: Members
+  rpc: RpcRouter
+}
 
 function isEmpty({ pending, unavailable = 0, isBehind }: Backlog): boolean {
   return pending === 0 && unavailable === 0 && !isBehind

@@ -1,8 +1,12 @@
 import { dayMs } from '../../util/durations.ts'
+import type { Environment } from '../../util/environment.ts'
 import { ignoreExpected } from '../../util/errors.ts'
 import { every, noPrimary } from '../../util/timing.ts'
+import type { LogClient } from '../log/client.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
 import { finalizeUpgrade } from './commands.ts'
-import type { Dependencies } from './dependencies.ts'
+import type { Admission } from './joining/admission.ts'
+import type { Members } from './members.ts'
 
 /** How long every member can still go back after the last one was upgraded. Downtime does not count. */
 export const finalizeAfterMs = dayMs
@@ -24,11 +28,18 @@ export type UpgradeStatus = {
   readonly finalizesInMs: number | null
 }
 
+type UpgradeServiceOptions = Environment & {
+  admission: Admission
+  clusterTime: ClusterClock
+  log: LogClient
+  members: Members
+}
+
 /** Reports on rolling upgrades, and finalizes them after a day or on an operator's request. */
 export class UpgradeService {
-  readonly #options: Dependencies<'admission' | 'clusterTime' | 'log' | 'members'>
+  readonly #options: UpgradeServiceOptions
 
-  constructor(options: Dependencies<'admission' | 'clusterTime' | 'log' | 'members'>) {
+  constructor(options: UpgradeServiceOptions) {
     this.#options = options
   }
 

@@ -1,8 +1,18 @@
+import type { Environment } from '../../util/environment.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { Trace } from '../../util/trace.ts'
-import type { CatalogHooks } from '../catalog-hooks.ts'
-import type { Dependencies } from '../cluster/dependencies.ts'
+import type { DrainTracker } from '../cluster/draining.ts'
+import type { FailureDetector } from '../cluster/failure-detector.ts'
+import type { IncarnationTracker } from '../cluster/incarnations/incarnations.ts'
+import type { RoundTrips } from '../cluster/latency/round-trips.ts'
 import type { ClusterLocal, ClusterRows } from '../cluster/members-table.ts'
+import type { Members } from '../cluster/members.ts'
+import type { Readiness } from '../cluster/readiness.ts'
+import type { CatalogHooks } from '../log/catalog-hooks.ts'
+import type { LogClient } from '../log/client.ts'
+import type { ClusterClock } from '../log/cluster-clock.ts'
+import type { Transport } from '../network/port.ts'
+import type { RpcRouter } from '../network/rpc.ts'
 import type { Durability } from '../sqlite/connection.ts'
 import type { AssignmentTable } from './assignments-table.ts'
 
@@ -16,19 +26,18 @@ export type HomeLocal = ClusterLocal & {
 }
 
 /** The lower layers of the core, as home servers use them. */
-export type HomeContext = Dependencies<
-  | 'clusterTime'
-  | 'draining'
-  | 'failureDetector'
-  | 'incarnations'
-  | 'log'
-  | 'members'
-  | 'readiness'
-  | 'roundTrips'
-  | 'rpc'
-  | 'transport'
-> & {
-  readonly stores: { readonly shop: ClusterRows; readonly local: HomeLocal }
-  readonly catalogHooks: CatalogHooks
-  readonly currentTrace: () => Trace | undefined
+export type HomeContext = Environment & {
+  clusterTime: ClusterClock
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  incarnations: IncarnationTracker
+  log: LogClient
+  members: Members
+  readiness: Readiness
+  roundTrips: RoundTrips
+  rpc: RpcRouter
+  transport: Transport
+  stores: { shop: ClusterRows; local: HomeLocal }
+  catalogHooks: CatalogHooks
+  currentTrace: () => Trace | undefined
 }

@@ -2,6 +2,7 @@ import { emptyDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Digest } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
+import { Readers } from './readers.ts'
 
 /** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */
 const versionsMax = 2_000
@@ -29,11 +30,8 @@ export class VersionTable {
   readonly #meta: Meta
   /** Cached total size of the retained versions. Null if it must be recomputed. */
   #sizeBytes: number | null = null
-  /**
-   * Returns the catalog version of the oldest snapshot being downloaded, or null. Later versions must be
-   * retained.
-   */
-  oldestNeeded: () => CatalogVersion | null = () => null
+  /** A member that downloads a snapshot needs the versions after it, so `dropOldest` retains them. */
+  readonly readers = new Readers()
 
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
@@ -73,7 +71,7 @@ export class VersionTable {
   /** Deletes the versions that this node need not retain. That differs by node, so no command does it. */
   dropOldest(): void {
     const newest = this.current().version
-    const needed = this.oldestNeeded() ?? newest
+    const needed = this.readers.oldest() ?? newest
     for (;;) {
       const sql = 'SELECT version, size_bytes FROM catalog_versions ORDER BY version LIMIT 1'
       const oldest = this.#connection.one<Row>(sql)

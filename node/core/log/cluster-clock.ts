@@ -18,6 +18,8 @@ type ClusterClockOptions = {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly logger: Logger
   readonly shop: LogRows
+  /** Returns the wall clocks of the other live members, and whether they make a quorum with this node. */
+  readonly readPeerClocks: () => { wallsMs: readonly number[]; isQuorum: boolean }
 }
 
 /**
@@ -43,14 +45,6 @@ export class ClusterClock implements ClusterTime {
   /** What the primary adds to its wall clock to date a command. */
   #correctionMs = 0
   #lastAtMs = 0
-  /**
-   * Returns the wall clocks of the other live members, and whether they make a quorum with this node. The
-   * core sets it.
-   */
-  readPeerClocks = (): { readonly wallsMs: readonly number[]; readonly isQuorum: boolean } => ({
-    wallsMs: [],
-    isQuorum: true,
-  })
 
   constructor(options: ClusterClockOptions) {
     this.#options = options
@@ -117,7 +111,7 @@ export class ClusterClock implements ClusterTime {
     const { clock } = this.#options
     const wallMs = clock.wallMs()
     const clusterTimeMs = this.#timeMs + Math.min(this.#elapsedMs(), stepMaxMs)
-    const { wallsMs, isQuorum } = this.readPeerClocks()
+    const { wallsMs, isQuorum } = this.#options.readPeerClocks()
     const uptimeMs = clock.monotonicMs() - this.#notePrimary()
     const readings = { clusterTimeMs, wallsMs: [wallMs, ...wallsMs], isQuorum, uptimeMs, isConfirmed }
     const [calendar, timestampMs] = checkCalendar(this.#calendar, readings)

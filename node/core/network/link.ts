@@ -1,29 +1,21 @@
+import type { Clock, Logger } from '../../util/clock.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { formatMessage } from '../../util/message.ts'
-import { errorToWire, type Frame, type ParsedFrame, type WireError, type RawRequest } from './frames.ts'
+import type { ThrottledLog } from '../../util/throttled-log.ts'
+import type { RaftMessage } from '../raft/types.ts'
+import {
+  errorToWire,
+  type Frame,
+  type ParsedFrame,
+  type WireError,
+  type RawRequest,
+  type RelayFrame,
+} from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
-import type { PeerConnection } from './peer-connection.ts'
-import type { PeerTable } from './peer-table.ts'
+import type { Pipe, PipeResult } from './pipe.ts'
 import type { Lane } from './port.ts'
 import { PendingRequests, notSentError } from './requests.ts'
-
-/**
- * The result of sending a frame. `full` signals backpressure. A pipe is `closed` shortly before its link
- * learns of it.
- */
-export type PipeResult = 'queued' | 'full' | 'closed' | 'too-large'
-
-/** The frame channel underneath a `Link`: a libp2p stream, a relay circuit or a simulation. */
-export interface Pipe {
-  send(frame: Frame): PipeResult
-  /** Writes queued frames now, without waiting for more. */
-  flush(): void
-  /** Raises the frame size limit, which is low until the handshake has accepted the peer. */
-  trusted(): void
-  /** Flushes the queue and closes the whole connection, including its other streams. */
-  close(reason: string): void
-}
 
 /** Time for a rejected peer to read the reason and disconnect before this node closes the connection. */
 const rejectionGraceMs = 300
@@ -32,17 +24,52 @@ const requestsInProgressMax = 1_024
 /** The least time between two `progress` frames. */
 const progressIntervalMs = 500
 
+/** The only part of a connection that its links read. */
+type Peer = { readonly peer: MemberId }
+
+/** What a link needs from its owner, the `PeerTable`. */
+export interface LinkHost<Connection extends Peer> {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly throttled: ThrottledLog
+  /** Learns whether the connection carries small packets, and full-size ones. */
+  readonly blackHoles: {
+    onHello(connection: Connection, hello: Hello): void
+    onEcho(connection: Connection): void
+  }
+
+  // The frames of this node's side of the handshake.
+  proof(to: MemberId): Proof
+  hello(to: MemberId): Hello
+
+  // The checks of the peer's side. The first two throw a `SoukError` to reject the peer.
+  acceptProof(from: MemberId, proof: Proof): void
+  accept(from: MemberId, hello: Hello): void
+  sameCluster(hello: Hello): boolean
+
+  // The progress of the handshake.
+  linkProved(link: Link<Connection>): void
+  linkReady(link: Link<Connection>): void
+  linkRefused(link: Link<Connection>, error: SoukError): void
+
+  // The messages that arrive after the handshake.
+  raft(link: Link<Connection>, message: RaftMessage): void
+  gossip(link: Link<Connection>, topic: string, message: unknown): void
+  relay(link: Link<Connection>, frame: RelayFrame): void
+  request(from: MemberId, request: RawRequest, isSameCluster: boolean): Promise<unknown>
+}
+
 /**
  * The protocol state of one stream to one peer. It runs the handshake (each side proves the cluster secret,
  * then describes itself in a hello), and then dispatches frames.
  */
-export class Link {
-  readonly connection: PeerConnection
+export class Link<Connection extends Peer = Peer> {
+  readonly connection: Connection
   readonly peer: MemberId
   readonly lane: Lane
   readonly requests: PendingRequests
   readonly #pipe: Pipe
-  readonly #host: PeerTable
+  readonly #host: LinkHost<Connection>
   /** The peer's latest accepted proof that it knows the cluster secret. */
   #proof: Proof | null = null
   #peerHello: Hello | null = null
@@ -53,7 +80,7 @@ export class Link {
   #closed = false
   #refused = false
 
-  constructor(host: PeerTable, connection: PeerConnection, lane: Lane, pipe: Pipe) {
+  constructor(host: LinkHost<Connection>, connection: Connection, lane: Lane, pipe: Pipe) {
     this.connection = connection
     this.peer = connection.peer
     this.lane = lane

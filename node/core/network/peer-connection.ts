@@ -11,6 +11,9 @@ import type { Lane, PeerInfo } from './port.ts'
  */
 export const pingAfterTicks = 3
 
+/** One of the streams of a `PeerConnection`. */
+export type PeerLink = Link<PeerConnection>
+
 /** One inbound or outbound connection to a peer, direct or relayed. A peer may have several. */
 export class PeerConnection {
   readonly peer: MemberId
@@ -20,7 +23,7 @@ export class PeerConnection {
    * The number of periodic liveness checks (`relay/router.ts`) since data last arrived on this connection.
    */
   idleTicks = 0
-  readonly links = new Map<Lane, Link>()
+  readonly links = new Map<Lane, PeerLink>()
   /** Whether the peer has proved the cluster secret. */
   isAuthenticated = false
   /** Set if either side rejected the handshake. */

@@ -9,9 +9,10 @@ import { BlackHoleDetector } from './black-holes.ts'
 import { formatIssues, type RawRequest, type RelayFrame } from './frames.ts'
 import { validateGossip } from './gossip/topics.ts'
 import { checkCluster, checkProof, makeProof, type Hello, type Proof, type ProofSigner } from './handshake.ts'
-import { Link, type Pipe } from './link.ts'
+import { Link, type LinkHost } from './link.ts'
 import type { PeerRequest } from './messages.ts'
-import { PeerConnection } from './peer-connection.ts'
+import { PeerConnection, type PeerLink } from './peer-connection.ts'
+import type { Pipe } from './pipe.ts'
 import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
 import { notSentError } from './requests.ts'
 
@@ -52,14 +53,14 @@ type PeerTableOptions = {
   /** Called when the last direct connection to the peer closes. */
   onGone: (peer: MemberId, refused: boolean) => void
   /** Called when a relay frame arrives on an open, direct connection. */
-  onRelay: (link: Link, frame: RelayFrame) => void
+  onRelay: (link: PeerLink, frame: RelayFrame) => void
 }
 
 /**
  * Tracks all peers with their connections and lanes, and routes messages between them and the transport's
  * handlers. Shared by the libp2p and the simulated transport.
  */
-export class PeerTable {
+export class PeerTable implements LinkHost<PeerConnection> {
   readonly clock: Clock
   readonly logger: Logger
   readonly throttled: ThrottledLog
@@ -189,7 +190,7 @@ export class PeerTable {
     })
   }
 
-  addLink(connection: PeerConnection, lane: Lane, pipe: Pipe): Link | null {
+  addLink(connection: PeerConnection, lane: Lane, pipe: Pipe): PeerLink | null {
     if (connection.links.has(lane)) return null
     const link = new Link(this, connection, lane, pipe)
     connection.links.set(lane, link)
@@ -250,7 +251,7 @@ export class PeerTable {
   }
 
   /** Called when the peer has proved the cluster secret. */
-  linkProved({ connection }: Link): void {
+  linkProved({ connection }: PeerLink): void {
     if (connection.isAuthenticated) return
     connection.isAuthenticated = true
     this.#options.onAuthenticated?.(connection)
@@ -260,7 +261,7 @@ export class PeerTable {
    * Marks the connection as open once both sides have accepted the other's latest hello on both of its
    * streams.
    */
-  linkReady(link: Link): void {
+  linkReady(link: PeerLink): void {
     const { connection } = link
     if (!connection.ready) return
     const hello = connection.hello as Hello
@@ -285,7 +286,7 @@ export class PeerTable {
   }
 
   /** Called when either side rejects the handshake. */
-  linkRefused(link: Link, error: SoukError): void {
+  linkRefused(link: PeerLink, error: SoukError): void {
     const { connection } = link
     connection.rejection ??= error
     // An open connection can be rejected after key rotation. Stop sending on it.
@@ -306,15 +307,15 @@ export class PeerTable {
     )
   }
 
-  raft(link: Link, message: RaftMessage): void {
+  raft(link: PeerLink, message: RaftMessage): void {
     this.#whenOpen(link, () => this.#handlers?.raft(link.peer, message))
   }
 
-  gossip(link: Link, topic: string, message: unknown): void {
+  gossip(link: PeerLink, topic: string, message: unknown): void {
     this.#whenOpen(link, () => validateGossip(topic, message, link.peer, this))
   }
 
-  relay(link: Link, frame: RelayFrame): void {
+  relay(link: PeerLink, frame: RelayFrame): void {
     if (link.connection.relay === null) this.#whenOpen(link, () => this.#options.onRelay(link, frame))
   }
 
@@ -322,7 +323,7 @@ export class PeerTable {
    * Calls `deliver` only once the handshake is complete. Until then the peer may be running on an old copy of
    * its data directory, because it detects that only from this node's `hello` frame.
    */
-  #whenOpen(link: Link, deliver: () => void): void {
+  #whenOpen(link: PeerLink, deliver: () => void): void {
     const { connection } = link
     if (this.#removed.has(link.peer) || !link.isSameCluster) return
     if (connection.open) deliver()
@@ -352,7 +353,7 @@ export class PeerTable {
    * Returns the stream on which to send to a peer, or null: the direct one, unless it is stalled and a
    * circuit has opened since.
    */
-  openLink(to: MemberId, lane: Lane): Link | null {
+  openLink(to: MemberId, lane: Lane): PeerLink | null {
     const direct = this.directLink(to, lane)
     if (direct !== null && !direct.connection.isStalled) return direct
     const connection = this.connections(to).findLast(({ open }) => open)
@@ -363,7 +364,7 @@ export class PeerTable {
    * Returns the given stream of the newest open direct connection, or null. Older ones may predate a restart
    * of the peer.
    */
-  directLink(to: MemberId, lane: Lane): Link | null {
+  directLink(to: MemberId, lane: Lane): PeerLink | null {
     const connection = this.connections(to).findLast(({ open, relay }) => open && relay === null)
     return connection?.links.get(lane) ?? null
   }

@@ -1,10 +1,10 @@
 import type { z } from 'zod'
 import type { CancelTimer } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
 import { SoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import { errorFromWire, formatIssues, type WireError, type RawRequest } from './frames.ts'
-import type { Pipe } from './link.ts'
-import type { PeerTable } from './peer-table.ts'
+import type { Pipe } from './pipe.ts'
 
 /**
  * Maximum outstanding requests per link, about one second of peak load. Further requests fail with
@@ -13,6 +13,8 @@ import type { PeerTable } from './peer-table.ts'
 const pendingRequestsMax = 4_096
 /** Progress extends a timeout up to this, because the bytes may belong to other requests. */
 const extendedTimeoutMsMax = 180_000
+
+type PendingRequestsOptions = Pick<Environment, 'clock' | 'logger'>
 
 type PendingRequest = {
   kind: string
@@ -30,14 +32,14 @@ export function notSentError(code: 'internal' | 'overloaded' | 'too-large', mess
 
 /** Matches responses to the outstanding requests of one link and enforces their timeouts. */
 export class PendingRequests {
-  readonly #table: PeerTable
+  readonly #options: PendingRequestsOptions
   readonly #pipe: Pipe
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 1
   #progressCount = 0
 
-  constructor(table: PeerTable, pipe: Pipe) {
-    this.#table = table
+  constructor(options: PendingRequestsOptions, pipe: Pipe) {
+    this.#options = options
     this.#pipe = pipe
   }
 
@@ -59,7 +61,7 @@ export class PendingRequests {
     return new Promise((resolve, reject) => {
       const wait = (waitedMs: number): void => {
         const progressBefore = this.#progressCount
-        const cancelTimer = this.#table.clock.timer(timeoutMs, () => {
+        const cancelTimer = this.#options.clock.timer(timeoutMs, () => {
           const isAdvancing = this.#progressCount > progressBefore
           if (isAdvancing && waitedMs < extendedTimeoutMsMax) return wait(waitedMs + timeoutMs)
           this.#pending.delete(id)
@@ -85,7 +87,7 @@ export class PendingRequests {
     const reason = formatIssues(parsed.error)
     // Log a warning, because if all members send this malformed response, the caller's retries can never
     // succeed.
-    this.#table.logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
+    this.#options.logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
     pending.reject(
       new SoukError('outcome-unknown', `the response to ${pending.kind} is malformed: ${reason}`),
     )

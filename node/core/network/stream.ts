@@ -10,8 +10,9 @@ import {
   type Frame,
 } from './frames.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
-import type { Link, Pipe, PipeResult } from './link.ts'
+import type { Link } from './link.ts'
 import type { PeerTable } from './peer-table.ts'
+import type { Pipe, PipeResult } from './pipe.ts'
 import type { Lane } from './port.ts'
 
 /**

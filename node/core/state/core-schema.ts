@@ -1,5 +1,5 @@
 import { baseline } from '../sqlite/migrations.ts'
-import type { StorageDefinition } from './layout.ts'
+import type { Owner } from './layout.ts'
 
 const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'
 const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE
@@ -7,7 +7,8 @@ const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLIC
 const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;`
 
 /** The core's own tables and `meta` keys. */
-export const coreStorage: StorageDefinition = {
+export const coreStorage: Owner = {
+  name: 'core',
   tables: {
     members: { scope: 'every-node', backup: false },
     removed_members: { scope: 'every-node', backup: false },

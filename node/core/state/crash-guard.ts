@@ -16,13 +16,15 @@ const crashesToRefuse = 2
 /** After this time a request gets another chance, because the host may have more memory by then. */
 const rememberedMs = hourMs
 
-type CrashGuardOptions = Pick<Environment, 'clock' | 'logger'> & { readonly local: LocalDatabase }
+type CrashGuardOptions = Pick<Environment, 'clock' | 'logger'> & {
+  local: LocalDatabase
+  /** Returns what the other members report of their `listOwn`. */
+  listPeerCrashes: () => readonly number[]
+}
 
 /** Counts the processes that each request has ended on any member, and refuses it after the second. */
 export class CrashGuard {
   readonly #options: CrashGuardOptions
-  /** Returns what the other members report of `listOwn`. */
-  listOthers: () => readonly number[] = () => []
 
   constructor(options: CrashGuardOptions) {
     this.#options = options
@@ -48,14 +50,14 @@ export class CrashGuard {
    * @throws InvariantError instead, if that has ended two processes.
    */
   run<T>({ fingerprint }: CommandRequest, rules: () => T): T {
-    const { running } = this.#options.local
-    const count = [...this.listOwn(), ...this.listOthers()].filter((other) => other === fingerprint).length
+    const { local, listPeerCrashes } = this.#options
+    const count = [...this.listOwn(), ...listPeerCrashes()].filter((other) => other === fingerprint).length
     if (count >= crashesToRefuse) throw new InvariantError(`this request has ended ${count} processes`)
-    running.write(fingerprint)
+    local.running.write(fingerprint)
     try {
       return rules()
     } finally {
-      running.write(0)
+      local.running.write(0)
     }
   }
 }

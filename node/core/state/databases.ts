@@ -4,13 +4,12 @@ import type Database from 'better-sqlite3'
 import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
 import { seePage } from '../../util/pages.ts'
-import type { Application } from '../application.ts'
 import { findLevelRefusal, type ClusterLevel } from '../log/feature-level.ts'
 import { createNode, readNode } from '../log/node-row.ts'
 import { LogStore } from '../log/store.ts'
-import type { Combined, Module } from '../module.ts'
 import { markCleanlyClosed } from '../sqlite/clean-close.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import type { Combined, StateDefinition, StateModules } from './definition.ts'
 import type { Layout } from './layout.ts'
 import { LocalDatabase } from './local.ts'
 import { ShopDatabase } from './shop.ts'
@@ -26,8 +25,8 @@ import {
 } from './storage.ts'
 
 /** Options for `openStores`. */
-export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> = {
-  readonly application: Application<Modules>
+export type OpenOptions<Modules extends StateModules = StateModules> = {
+  readonly application: StateDefinition<Modules>
   /** Called only when the databases are first created. */
   readonly createIdentity: () => { readonly memberId: MemberId; readonly privateKey: Uint8Array }
   /** Called at every start to generate the random id of this run of the node (its incarnation). */
@@ -47,7 +46,7 @@ export type Stores<Rows = unknown, LocalRows = unknown> = {
 }
 
 /** The databases with the tables of all `Modules`. */
-export type StoresOf<Modules extends readonly Module[]> = Stores<
+export type StoresOf<Modules extends StateModules> = Stores<
   Combined<Modules, 'rows'>,
   Combined<Modules, 'localRows'>
 >
@@ -85,7 +84,7 @@ const remedy =
   seePage('troubles/lost-disk')
 
 /** Returns the application's layout, which then refuses a `shop.db` that needs a newer release. */
-export function withReleaseCheck({ layout, commands }: Application): Layout {
+export function withReleaseCheck({ layout, commands }: StateDefinition): Layout {
   const findRefusal = (database: Database.Database): string | null => {
     const sql = "SELECT value FROM meta WHERE key = 'cluster_level'"
     const json = database.prepare<[], string>(sql).pluck().get() ?? 'null'
@@ -124,8 +123,8 @@ export function connect<Result>(
  * Creates the table classes. `incarnation` identifies the run of the node that starts now, or is null if none
  * does.
  */
-export function createStores<Modules extends readonly Module[]>(
-  application: Application<Modules>,
+export function createStores<Modules extends StateModules>(
+  application: StateDefinition<Modules>,
   storage: StorageBackend,
   connections: Connections,
   incarnation: IncarnationId | null,
@@ -209,7 +208,7 @@ function checkClusterIds(title: string, connections: Connections): void {
  * Opens a node's three databases, creating them if none exists, and durably records a new incarnation.
  * @throws StorageError, naming the file and the remedy, if the node must not start.
  */
-export function openStores<Modules extends readonly Module[]>(
+export function openStores<Modules extends StateModules>(
   location: string | { readonly memory: Partial<SerializedStores> },
   options: OpenOptions<Modules>,
 ): OpenedStores & StoresOf<Modules> {

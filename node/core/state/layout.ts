@@ -3,7 +3,6 @@
 import { assert } from '../../util/errors.ts'
 import type { Migration, TableSchemas } from '../sqlite/migrations.ts'
 import { openMemory, type Schema } from '../sqlite/open.ts'
-import { coreStorage } from './core-schema.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**
@@ -75,7 +74,8 @@ export type Layout = {
   readonly snapshotStats: Declarations<string>
 }
 
-type Owner = StorageDefinition & { readonly name: string }
+/** The core or a module, with the storage that it declares. */
+export type Owner = StorageDefinition & { readonly name: string }
 
 /** SQLite's `application_id` of each file: "Soup" and "Soul" in ASCII. */
 const applicationIds = { shop: 0x536f7570, local: 0x536f756c }
@@ -132,12 +132,11 @@ function checkOwners(schema: Schema, declared: readonly string[]): void {
 }
 
 /**
- * Combines the storage of the core and of `modules`.
+ * Combines the storage of its owners: the core (`coreStorage`), followed by the modules.
  *
  * @throws InvariantError if a table has no owner, a table or key has two, or two modules have the same name.
  */
-export function createLayout(modules: readonly Owner[]): Layout {
-  const owners = [{ name: 'core', ...coreStorage }, ...modules]
+export function createLayout(owners: readonly Owner[]): Layout {
   const schemas = { shop: createSchema(owners, 'shop'), local: createSchema(owners, 'local') }
   const tables = normalize(merge(owners, 'table', (owner) => owner.tables))
   checkOwners(schemas.shop, Object.keys(tables))

@@ -1,10 +1,10 @@
 import type { ClusterId, UserId } from '../../util/ids.ts'
-import type { Application } from '../application.ts'
 import { emptyHoldNote, type HoldNote } from '../cluster/timelines/hold-note.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
 import { rewriteFirstPage } from '../sqlite/write-ahead-log.ts'
+import type { StateDefinition, StateModules } from './definition.ts'
 import { addRows } from './rows.ts'
 import { RunningNote } from './running-note.ts'
 
@@ -17,9 +17,9 @@ export class LocalDatabase {
   readonly #meta: Meta
   readonly assignments: AssignmentTable
   readonly running: RunningNote
-  readonly #modules: Application['modules']
+  readonly #modules: StateModules
 
-  constructor({ modules, layout }: Application, connection: Connection, directory: string | null = null) {
+  constructor({ modules, layout }: StateDefinition, connection: Connection, directory: string | null = null) {
     this.running = new RunningNote(directory)
     this.#connection = connection
     this.#meta = new Meta(connection, layout.localMeta)

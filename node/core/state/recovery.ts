@@ -5,14 +5,12 @@
 
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
-import type { Application } from '../application.ts'
 import { noteReleaseChange } from '../cluster/commands.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import { emptyHoldNote } from '../cluster/timelines/hold-note.ts'
 import { skipAhead } from '../cluster/timelines/timeline.ts'
 import { updateNode } from '../log/node-row.ts'
 import type { AppliedState } from '../log/rows.ts'
-import type { Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import {
   connect,
@@ -23,19 +21,20 @@ import {
   type Stores,
   type StoreHandles,
 } from './databases.ts'
+import type { StateDefinition, StateModules } from './definition.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
 /**
  * The databases of the node that `souk recover` turns into a new cluster, with one method per recovery step.
  */
-export type RecoveryStores = ReturnType<typeof openForRecovery<readonly Module[]>>
+export type RecoveryStores = ReturnType<typeof openForRecovery<StateModules>>
 
 /**
  * Opens and locks a stopped node's databases for recovery.
  * @throws StorageError if they are missing, corrupt or in use.
  */
-export function openForRecovery<Modules extends readonly Module[]>(
-  application: Application<Modules>,
+export function openForRecovery<Modules extends StateModules>(
+  application: StateDefinition<Modules>,
   directory: string,
 ) {
   const storage = new DirectoryStorage(withReleaseCheck(application), directory, 'recover')

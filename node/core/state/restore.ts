@@ -2,12 +2,11 @@
 
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
-import type { Application } from '../application.ts'
 import { createNode } from '../log/node-row.ts'
 import type { Identity } from '../log/store.ts'
-import type { Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { connect, createStores, type Stores, type StoreHandles, type StoresOf } from './databases.ts'
+import type { StateDefinition, StateModules } from './definition.ts'
 import { deleteClusterRows } from './snapshots/copy.ts'
 import { DirectoryStorage, MemoryStorage, storeNames, type StoreName } from './storage.ts'
 
@@ -26,7 +25,7 @@ export type RestoringStores = Stores &
  * Locks a directory, and marks it so that no node starts in it.
  * @throws StorageError if it already holds a node.
  */
-export function claimForRestore({ layout }: Application, directory: string): DirectoryStorage {
+export function claimForRestore({ layout }: StateDefinition, directory: string): DirectoryStorage {
   const files = new DirectoryStorage(layout, directory, 'restore')
   if (storeNames.some((name) => files.has(name))) {
     files.release()
@@ -40,8 +39,8 @@ export function claimForRestore({ layout }: Application, directory: string): Dir
  * Creates the databases for a restore, with `shopBytes` as `shop.db`. A null `directory` means memory.
  * @throws StorageError if the directory already holds a node.
  */
-export function openForRestore<Modules extends readonly Module[]>(
-  application: Application<Modules>,
+export function openForRestore<Modules extends StateModules>(
+  application: StateDefinition<Modules>,
   directory: string | null,
   { memberId, privateKey }: Pick<Identity, 'memberId' | 'privateKey'>,
   shopBytes: Iterable<Uint8Array>,

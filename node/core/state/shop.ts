@@ -2,10 +2,10 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Semaphore } from '../../util/concurrency.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
-import type { Application } from '../application.ts'
 import { memberRecordSchema } from '../cluster/member.ts'
 import { Changesets } from '../sqlite/changesets.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import type { StateDefinition } from './definition.ts'
 import { DroppedFields } from './dropped-fields.ts'
 import { createInlineExecutor, type StepExecutor } from './reports/report.ts'
 import { ReportThread } from './reports/thread.ts'
@@ -24,7 +24,7 @@ const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 
 /** `shop.db` with the tables of all modules, and the creation and installation of snapshots. */
 export class ShopDatabase extends CoreRows {
-  readonly application: Application
+  readonly application: StateDefinition
   readonly changesets: Changesets
   readonly droppedFields: DroppedFields
   readonly ranges: RowRanges
@@ -36,7 +36,7 @@ export class ShopDatabase extends CoreRows {
   #temporaryFiles = 0
 
   /** `directory` contains `shop.db`, or is null for an in-memory database. */
-  constructor(application: Application, connection: Connection, directory: string | null) {
+  constructor(application: StateDefinition, connection: Connection, directory: string | null) {
     super(connection, application.layout)
     this.application = application
     this.#directory = directory

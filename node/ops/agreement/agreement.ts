@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { formatList } from '../../util/format-list.ts'
 import type { MemberId } from '../../util/ids.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { sanitizeResponse } from '../../shop/events/delivery/history.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { backoffMs } from '../../util/timing.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { minuteMs } from '../../util/durations.ts'
 import { Duty } from './duty.ts'
 import type { AlertPorts } from './port.ts'

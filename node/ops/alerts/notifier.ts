@@ -1,6 +1,6 @@
+import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { writeDurably } from '../../core/sqlite/group-commit.ts'
-import type { Core } from '../../core/wiring.ts'
 import { collectReports } from '../../shop/events/delivery/history.ts'
 import { outcomes } from '../../shop/mail/classify.ts'
 import type { MailService } from '../../shop/mail/mailer.ts'

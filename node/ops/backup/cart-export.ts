@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { CartTable } from '../../shop/carts/carts-table.ts'
 import { batches } from '../../util/batches.ts'
 import type { Clock } from '../../util/clock.ts'

@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
-import type { Core } from '../../core/wiring.ts'
 import { sanitizeResponse } from '../../shop/events/delivery/history.ts'
 import { hourMs } from '../../util/durations.ts'
 import { damageHeartbeat, type Damage } from './messages.ts'

@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { SettingsService } from '../../shop/settings/settings.ts'
 import { Semaphore } from '../../util/concurrency.ts'
 import { dayMs } from '../../util/durations.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import type { CertificateService } from './certificates.ts'

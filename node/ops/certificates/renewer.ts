@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { SettingsService } from '../../shop/settings/settings.ts'
 import type { Semaphore } from '../../util/concurrency.ts'
 import { formatDuration } from '../../util/durations.ts'

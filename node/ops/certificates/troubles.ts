@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { formatList } from '../../util/format-list.ts'
 import type { Trouble } from '../../util/troubles.ts'
 import type { CertificateService, CertificateStatus } from './certificates.ts'

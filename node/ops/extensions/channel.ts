@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { runSchema, type Checkpoint, type ReceiverResponse } from '../../shop/events/delivery/delivery.ts'
 import type { Attempt, Channel, Reader } from '../../shop/events/delivery/dispatcher.ts'
 import type { ProgressTable } from '../../shop/events/delivery/progress-table.ts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { defineRecords } from '../../shop/records/kind.ts'
 import type { RecordService } from '../../shop/records/records.ts'
 import { SoukError } from '../../util/errors.ts'

@@ -1,5 +1,5 @@
 import type { Primary } from '../../core/cluster/primary-tracker.ts'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
 import {

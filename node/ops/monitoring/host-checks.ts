@@ -1,7 +1,7 @@
 /** Registers the checks of this node's host: its disk, its clock, and whether it corrupts data. */
 
+import type { Core } from '../../core/core.ts'
 import { writeDurably } from '../../core/sqlite/group-commit.ts'
-import type { Core } from '../../core/wiring.ts'
 import { hourMs } from '../../util/durations.ts'
 import { withValues } from '../../util/message.ts'
 import { ClockSkew, type ClockLeads } from './clock-skew.ts'
@@ -27,10 +27,10 @@ export function watchDisk(core: Core<unknown, DiskRows>): void {
 
 /** Reports a wall clock that the other members or outside services contradict. */
 export function watchClock(core: Core, { readServiceLeadsMs }: MonitoringPorts): void {
-  const { clock, clusterTime, nodeConfig, troubles } = core
+  const { clock, failureDetector, nodeConfig, troubles } = core
   const skew = new ClockSkew(nodeConfig.node)
   troubles.addLocal(() => {
-    const peersMs = clusterTime.readPeerClocks().wallsMs.map((wallMs) => clock.wallMs() - wallMs)
+    const peersMs = failureDetector.readPeerWallsMs().map((wallMs) => clock.wallMs() - wallMs)
     return skew.check({ peersMs, servicesMs: readServiceLeadsMs?.() ?? [] }, clock.monotonicMs())
   })
 }

@@ -1,6 +1,6 @@
 import type { ClusterControlService } from '../../core/cluster/control.ts'
+import type { Core } from '../../core/core.ts'
 import { defineModule } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { ordersModule } from '../../shop/orders/module.ts'
 import { backupModule } from '../backup/module.ts'
 import { certificatesModule } from '../certificates/module.ts'
@@ -84,12 +84,12 @@ export const monitoringModule = defineModule({
     const clusterEvents = new ClusterEvents(core)
     const statsHistory = new StatsHistory(core)
     const eventMonitor = new EventMonitor({ ...core, clusterEvents, statsHistory })
-    core.control.explainLostQuorum = () => {
+    core.control.attachAdvice(() => {
       const { troubles, sentence, remedy } = status.health()
       return troubles[0]?.kind === 'no-majority' || troubles[0]?.kind === 'on-hold'
         ? `${sentence} ${remedy}`
         : null
-    }
+    })
     return {
       cluster: createClusterApi(status, core),
       clusterEvents,

@@ -1,5 +1,5 @@
 import type { Heartbeat } from '../../core/cluster/failure-detector.ts'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { dayMs } from '../../util/durations.ts'
 import type { SelfReport } from './event.ts'
 import { reportHeartbeat } from './messages.ts'

@@ -1,5 +1,5 @@
 import type { SlowCause } from '../../core/cluster/latency/verdict.ts'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { withValues } from '../../util/message.ts'
 import type { Trouble } from '../../util/troubles.ts'
 

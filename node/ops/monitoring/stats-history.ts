@@ -1,5 +1,5 @@
 import { createHistogram } from 'node:perf_hooks'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import type { OrderTable } from '../../shop/orders/orders-table.ts'
 import { every } from '../../util/timing.ts'
 import { statsHeartbeat } from './messages.ts'

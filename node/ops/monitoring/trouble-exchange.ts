@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { minuteMs } from '../../util/durations.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { nested, formatMessage, type Message } from '../../util/message.ts'

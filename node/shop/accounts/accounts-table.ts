@@ -1,7 +1,7 @@
+import type { Core } from '../../core/core.ts'
 import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
-import type { Core } from '../../core/wiring.ts'
 import { emptyDigest } from '../../util/digest.ts'
 import { normalizeEmail } from '../../util/email.ts'
 import type { Digest, LogIndex, UserId } from '../../util/ids.ts'

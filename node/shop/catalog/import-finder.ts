@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import type { Rpc } from '../../core/network/messages.ts'
-import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { overloaded } from '../../util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { requireValid } from '../../util/field-errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { dayMs } from '../../util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '../../util/errors.ts'

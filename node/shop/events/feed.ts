@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { query, type Events } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'

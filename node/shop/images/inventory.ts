@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { ImageName } from '../../util/image.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { dayMs, hourMs } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'

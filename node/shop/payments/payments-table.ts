@@ -1,6 +1,6 @@
+import type { Core } from '../../core/core.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
-import type { Core } from '../../core/wiring.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import {

@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import { hourMs } from '../../util/durations.ts'
 import { ignoreExpected } from '../../util/errors.ts'
 import { requireValid } from '../../util/field-errors.ts'

@@ -1,6 +1,6 @@
+import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { submitSettings } from './commands.ts'

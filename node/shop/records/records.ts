@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import type { ChangePuller } from '../../core/log/change-puller.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'

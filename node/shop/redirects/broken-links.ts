@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { rpc } from '../../core/network/messages.ts'
-import type { Core } from '../../core/wiring.ts'
 import { hourMs } from '../../util/durations.ts'
 import { LruMap } from '../../util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { formatImageUrl, type ImageSize } from '../../util/image.ts'
 import { formatMessage, nested, withValues, type Message, type MessageValue } from '../../util/message.ts'

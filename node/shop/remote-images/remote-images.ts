@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { hasRequests, startCopying } from './commands.ts'
 import {

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import type { Clock } from '../../util/clock.ts'
 import { trackReads } from '../../util/read-set.ts'
 import { every, yieldToEventLoop } from '../../util/timing.ts'

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import type { OrderRecord } from '../orders/order.ts'

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
+import type { Core } from '../../core/core.ts'
 import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { withValues } from '../../util/message.ts'
 import type { Staff } from '../../util/staff.ts'

@@ -1,5 +1,5 @@
+import type { Core } from '../../core/core.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import type { Core } from '../../core/wiring.ts'
 import { dayMs } from '../../util/durations.ts'
 import { normalizeEmail } from '../../util/email.ts'
 import { SoukError } from '../../util/errors.ts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { dayMs, minuteMs } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { dayMs } from '../../util/durations.ts'
 import { text, variantIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, VariantId } from '../../util/ids.ts'

@@ -1,4 +1,4 @@
-import type { Core } from '../../core/wiring.ts'
+import type { Core } from '../../core/core.ts'
 import { ignoreExpected } from '../../util/errors.ts'
 import type { Checkpoint, Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
 import type { Attempt, Channel, Reader } from '../events/delivery/dispatcher.ts'

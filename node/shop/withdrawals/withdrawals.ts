@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
-import type { Core } from '../../core/wiring.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'

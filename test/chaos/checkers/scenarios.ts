@@ -6,16 +6,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Checker } from './violation.ts'
 
-/** What a scripted fault has observed. The values are JSON. */
-export type ScenarioRecord = {
-  readonly kind: 'downtime' | 'restore with open orders'
-  readonly observations: readonly {
-    readonly what: string
-    readonly actual: unknown
-    readonly expected: unknown
-  }[]
-}
-
 /** Reports each observation that differs from what was expected. */
 export const scenarios: Checker = {
   name: 'scenarios',

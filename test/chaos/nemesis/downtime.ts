@@ -5,9 +5,9 @@
 
 import { clockToleranceMs } from '../../../node/core/log/calendar.ts'
 import { dayMs } from '../../../node/util/durations.ts'
-import type { ScenarioRecord } from '../checkers/scenarios.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
+import type { ScenarioRecord } from '../history.ts'
 import { sendRequest } from '../workload/http.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay } from './scenario.ts'
 

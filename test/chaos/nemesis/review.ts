@@ -4,10 +4,10 @@
  */
 
 import type { TestSmtpServer } from '../../fixtures/smtp-server.ts'
-import type { ScenarioRecord } from '../checkers/scenarios.ts'
 import { readPlacedOrders } from '../final.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
+import type { ScenarioRecord } from '../history.ts'
 import { ShopClient, downtimeDays, restartAfterDowntime, toDay, type PlacedOrder } from './scenario.ts'
 
 /** What the shop was like when its backup was taken. */

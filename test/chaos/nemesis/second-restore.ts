@@ -14,10 +14,10 @@ import {
   type FeedResponse,
   type TimelineProbe,
 } from '../../sim/checkers/timelines.ts'
-import type { ScenarioRecord } from '../checkers/scenarios.ts'
 import { noteStuck, readPlacedOrders } from '../final.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { findEntry, type Host } from '../harness/host.ts'
+import type { ScenarioRecord } from '../history.ts'
 import { sendRequest } from '../workload/http.ts'
 import { correctClocks, performDowntime } from './downtime.ts'
 import { performReview } from './review.ts'

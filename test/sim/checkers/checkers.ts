@@ -5,8 +5,7 @@
  */
 
 import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
-import type { Tally } from '../clients/client.ts'
-import type { Cluster, Observer } from '../machines/cluster.ts'
+import type { Cluster, Observer, Tally } from '../machines/cluster.ts'
 import type { LogWrite } from '../machines/disk.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
 import { findExcess } from './book-checks.ts'

@@ -1,10 +1,10 @@
 import type { NodeApi } from '../../../node/api.ts'
 import { isSoukError, type SoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { NodeName, UserId } from '../../../node/util/ids.ts'
-import type { Cluster } from '../machines/cluster.ts'
+import type { Cluster, Tally } from '../machines/cluster.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
-import { silentCloseMs } from '../machines/network.ts'
 import type { SeededRandom } from '../machines/random.ts'
+import { silentCloseMs } from '../machines/wire.ts'
 
 const requestTimeoutMs = 8_000
 const retriesMax = 6
@@ -49,9 +49,6 @@ const retriedCodes: ReadonlySet<ErrorCode> = new Set([
   'overloaded',
   'disk-full',
 ])
-
-/** Counts by event name. */
-export type Tally = { [what: string]: number }
 
 /**
  * Calls the node API as an HTTP client would: requests can be refused, lost or late, and are retried on other

@@ -1,4 +1,4 @@
-import type { Tally } from '../clients/client.ts'
+import type { Tally } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import { healthyNetwork } from '../machines/network.ts'
 import { networkFaults } from './network-faults.ts'

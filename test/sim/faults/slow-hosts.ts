@@ -2,7 +2,7 @@
 
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
-import type { LinkQuality } from '../machines/network.ts'
+import type { LinkQuality } from '../machines/wire.ts'
 import type { Action, Scene } from './scene.ts'
 
 /** Degrades the links from a host to `peers`, and also those back. Returns the repair. */

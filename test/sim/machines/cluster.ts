@@ -3,12 +3,14 @@ import { productionLimits, type Limits } from '../../../node/core/log/limits.ts'
 import type { NodeName, UserId } from '../../../node/util/ids.ts'
 import type { CounterName } from '../../../node/util/metrics.ts'
 import type { NodeConfig } from '../../../node/util/node-config.ts'
-import type { Tally } from '../clients/client.ts'
 import type { LogWrite } from './disk.ts'
 import { Host, type HostEvents, type SimIncarnation } from './host.ts'
 import { SimNetwork, firstKeys } from './network.ts'
 import { seededRandom, type SeededRandom } from './random.ts'
 import { Scheduler } from './scheduler.ts'
+
+/** Counts by event name. */
+export type Tally = { [what: string]: number }
 
 /** The production defaults. */
 const times = {

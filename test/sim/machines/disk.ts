@@ -302,7 +302,7 @@ export class FaultyDisk {
    */
   #isRetained(versions: VersionTable, version: number): boolean {
     const newest = versions.current().version
-    const needed = versions.oldestNeeded() ?? newest
+    const needed = versions.readers.oldest() ?? newest
     return version > newest - this.#options.catalogVersionsMax || version > needed
   }
 

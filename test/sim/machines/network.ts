@@ -9,30 +9,14 @@ import type { PeerRequest } from '../../../node/core/network/messages.ts'
 import type { BucketSettings } from '../../../node/ops/backup/bucket/port.ts'
 import type { OutgoingMail, SmtpResponse } from '../../../node/shop/mail/port.ts'
 import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
-import type { Logger } from '../../../node/util/clock.ts'
 import { Emitter } from '../../../node/util/emitter.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
 import { ImageHosts } from './image-hosts.ts'
 import { SimMailServer } from './mail-server.ts'
 import type { SeededRandom } from './random.ts'
 import type { Scheduler, SimClock } from './scheduler.ts'
-import { SimTransport } from './transport.ts'
-import { SimWire } from './wire.ts'
-
-/** The latency and failure rates of the network. */
-export type NetworkSettings = {
-  /** The one-way latency is uniform between the minimum and the maximum. */
-  delayMinMs: number
-  delayMaxMs: number
-  /** The probability that a Raft message or a gossip hop is lost. */
-  loss: number
-  /** The probability that a Raft message arrives twice. */
-  duplication: number
-  /** The probability that a request or response is lost while the connection stays open. */
-  requestLoss: number
-  /** Whether Raft messages can arrive out of order. */
-  reorder: boolean
-}
+import { SimTransport, type SimNodeOptions } from './transport.ts'
+import { SimWire, type NetworkSettings, type LinkQuality, silentCloseMs } from './wire.ts'
 
 /** A network without faults. */
 export const healthyNetwork: NetworkSettings = {
@@ -42,28 +26,6 @@ export const healthyNetwork: NetworkSettings = {
   duplication: 0,
   requestLoss: 0,
   reorder: false,
-}
-
-/** What TCP makes of one direction of a bad link. */
-export type LinkQuality = {
-  /** The probability that a frame is retransmitted, which also delays all frames behind it. */
-  readonly loss?: number
-  readonly bytesPerSecond?: number
-  /** A frame above this size never arrives, nor does any later one of its connection. */
-  readonly frameSizeBytesMax?: number
-}
-
-/** How long until connections to a partitioned or paused peer close. libp2p's pings take 12.6 s. */
-export const silentCloseMs = 12_000
-
-export type SimNodeOptions = {
-  id: MemberId
-  p2p: string
-  clock: SimClock
-  random: SeededRandom
-  logger: Logger
-  /** Signs handshakes with the cluster secret. By default all nodes share one key. */
-  signer?: ProofSigner
 }
 
 /** The initial keys of the cluster secret. */

@@ -15,12 +15,13 @@ import type {
 import { Reconnector, type Peer } from '../../../node/core/network/reconnect.ts'
 import { Router } from '../../../node/core/network/relay/router.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError, assert } from '../../../node/util/errors.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
-import type { SimNetwork, SimNodeOptions } from './network.ts'
+import type { SeededRandom } from './random.ts'
 import type { SimClock } from './scheduler.ts'
-import { SimWire } from './wire.ts'
+import { SimWire, type WireNetwork } from './wire.ts'
 
 const itself = 'is this node itself'
 /** The production timeouts. */
@@ -30,6 +31,28 @@ const probeTimeoutMs = 500
 const forwardPeers = 2
 /** The size of the deduplication cache, like gossipsub's seen cache. */
 const seenMessagesMax = 20_000
+
+/** The identity and the ports of the node that a transport belongs to. */
+export type SimNodeOptions = {
+  id: MemberId
+  p2p: string
+  clock: SimClock
+  random: SeededRandom
+  logger: Logger
+  /** Signs handshakes with the cluster secret. By default all nodes share one key. */
+  signer?: ProofSigner
+}
+
+/** What a transport needs from `SimNetwork`, besides what its wires need. */
+interface TransportNetwork extends WireNetwork {
+  readonly names: ReadonlyMap<string, readonly string[]>
+  node(id: MemberId): SimTransport | undefined
+  nodeAt(p2p: string): SimTransport | undefined
+  isDark(p2p: string): boolean
+  isRejected(from: MemberId, to: MemberId): boolean
+  dialDelayMs(from: MemberId, to: MemberId | null): number
+  onRequest(from: MemberId, to: MemberId, request: PeerRequest): void
+}
 
 /**
  * The `Transport` of a simulated node: the production peer table and reconnection logic over simulated wires.
@@ -41,14 +64,14 @@ export class SimTransport implements Transport {
   readonly clock: SimClock
   readonly table: PeerTable
   listening = false
-  readonly #network: SimNetwork
+  readonly #network: TransportNetwork
   readonly #redialer: Reconnector
   readonly #seen = new Set<string>()
   #sequence = 0
   #gossipSentBytes = 0
   #gossipReceivedBytes = 0
 
-  constructor(network: SimNetwork, options: SimNodeOptions & { signer: ProofSigner }) {
+  constructor(network: TransportNetwork, options: SimNodeOptions & { signer: ProofSigner }) {
     this.#network = network
     this.id = options.id
     this.p2p = options.p2p

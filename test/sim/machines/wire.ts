@@ -4,12 +4,13 @@ import {
   frameSizeBytesMax,
   type Frame,
 } from '../../../node/core/network/frames.ts'
-import type { Pipe, PipeResult } from '../../../node/core/network/link.ts'
 import type { PeerConnection } from '../../../node/core/network/peer-connection.ts'
+import type { PeerTable } from '../../../node/core/network/peer-table.ts'
+import type { Pipe, PipeResult } from '../../../node/core/network/pipe.ts'
 import type { Lane } from '../../../node/core/network/port.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
-import { silentCloseMs, type SimNetwork } from './network.ts'
-import type { SimTransport } from './transport.ts'
+import type { SeededRandom } from './random.ts'
+import type { Scheduler, SimClock } from './scheduler.ts'
 
 /**
  * The retransmission interval of handshake frames during a cut. Other frames are dropped, which the protocols
@@ -25,8 +26,56 @@ const stalledCloseMs = 3_000
 const partSizeBytes = 64 * 1024
 const retransmissionsMax = 4
 
+/** The latency and failure rates of the network. */
+export type NetworkSettings = {
+  /** The one-way latency is uniform between the minimum and the maximum. */
+  delayMinMs: number
+  delayMaxMs: number
+  /** The probability that a Raft message or a gossip hop is lost. */
+  loss: number
+  /** The probability that a Raft message arrives twice. */
+  duplication: number
+  /** The probability that a request or response is lost while the connection stays open. */
+  requestLoss: number
+  /** Whether Raft messages can arrive out of order. */
+  reorder: boolean
+}
+
+/** What TCP makes of one direction of a bad link. */
+export type LinkQuality = {
+  /** The probability that a frame is retransmitted, which also delays all frames behind it. */
+  readonly loss?: number
+  readonly bytesPerSecond?: number
+  /** A frame above this size never arrives, nor does any later one of its connection. */
+  readonly frameSizeBytesMax?: number
+}
+
+/** How long until connections to a partitioned or paused peer close. libp2p's pings take 12.6 s. */
+export const silentCloseMs = 12_000
+
+/** What a wire needs from `SimNetwork`. */
+export interface WireNetwork {
+  readonly scheduler: Scheduler
+  readonly random: SeededRandom
+  readonly probeRandom: SeededRandom
+  readonly nodeConfig: NetworkSettings
+  congestedUntilMs: number
+  delayMs(random?: SeededRandom): number
+  distanceMs(from: MemberId, to: MemberId): number
+  getQuality(from: MemberId, to: MemberId): LinkQuality | undefined
+  isBlocked(from: MemberId, to: MemberId): boolean
+  blocksRelaying(from: MemberId, to: MemberId): boolean
+  isPaused(id: MemberId): boolean
+  note(from: MemberId, to: MemberId, what: string, sizeBytes: number): void
+  addWire(wire: SimWire): void
+  removeWire(wire: SimWire): void
+}
+
+/** What a wire needs from the `SimTransport` at each of its ends. */
+type WireTransport = { readonly id: MemberId; readonly clock: SimClock; readonly table: PeerTable }
+
 type Endpoint = {
-  readonly transport: SimTransport
+  readonly transport: WireTransport
   connection: PeerConnection | null
   closed: boolean
   /** Bytes in flight toward this endpoint. */
@@ -37,13 +86,13 @@ type Endpoint = {
   busyUntilMs: number
 }
 
-function createEndpoint(transport: SimTransport): Endpoint {
+function createEndpoint(transport: WireTransport): Endpoint {
   return { transport, connection: null, closed: false, inFlightBytes: 0, lastArrivalMs: 0, busyUntilMs: 0 }
 }
 
 /** A simulated TCP connection between two transports, carrying both lanes. */
 export class SimWire {
-  readonly #network: SimNetwork
+  readonly #network: WireNetwork
   readonly #dialer: Endpoint
   readonly #listener: Endpoint
 
@@ -51,9 +100,9 @@ export class SimWire {
    * Opens the connection at the listener now, and at the dialer one delay later, when `connected` is called.
    */
   constructor(
-    network: SimNetwork,
-    dialer: SimTransport,
-    listener: SimTransport,
+    network: WireNetwork,
+    dialer: WireTransport,
+    listener: WireTransport,
     connected: (connection: PeerConnection) => void,
     address: string,
   ) {
@@ -149,7 +198,7 @@ export class SimWire {
     return 'queued'
   }
 
-  #getRandom(text: string): SimNetwork['random'] {
+  #getRandom(text: string): SeededRandom {
     return text.includes(fullPacketPadding) ? this.#network.probeRandom : this.#network.random
   }
 
@@ -212,7 +261,7 @@ export class SimWire {
     overtakes: boolean,
     callback: () => void,
     retransmits: boolean,
-    random: SimNetwork['random'],
+    random: SeededRandom,
   ): void {
     const network = this.#network
     const { id: fromId } = from.transport

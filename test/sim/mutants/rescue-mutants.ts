@@ -54,10 +54,16 @@ export const rescueMutants: readonly Mutant[] = [
     name: 'output needs a bucket that responds',
     scenario: toScenario(rescues.outage),
     violation: /P28: the live shop sends nothing/,
-    apply: () =>
+    apply: () => {
+      const checks = new WeakMap<object, () => Promise<void>>()
+      mutate(fence, 'attachStorage', function (attachStorage, check) {
+        checks.set(this, check)
+        attachStorage(check)
+      })
       mutate(fence, 'permit', async function (permit) {
-        return await (this as TimelineFence).checkStorage!().then(permit, () => 'replaced' as const)
-      }),
+        return await checks.get(this)!().then(permit, () => 'replaced' as const)
+      })
+    },
   },
   {
     name: 'a recovery ignores the bucket',

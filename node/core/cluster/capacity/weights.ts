@@ -1,6 +1,9 @@
+import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
+import type { LogClient } from '../../log/client.ts'
 import { weighMember } from '../commands.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { Members } from '../members.ts'
 import { OverloadDetector, type WeightChange } from './overload.ts'
 
 /**
@@ -9,7 +12,11 @@ import { OverloadDetector, type WeightChange } from './overload.ts'
  */
 const sampleIntervalMs = 1_000
 
-type WeightControllerOptions = Dependencies<'failureDetector' | 'log' | 'members'>
+type WeightControllerOptions = Environment & {
+  failureDetector: FailureDetector
+  log: LogClient
+  members: Members
+}
 
 /** Runs on the primary: watches the load that members report and proposes changes to their weights. */
 export class WeightController {

@@ -1,3 +1,4 @@
+import type { Environment } from '../../../util/environment.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { findForkIndex } from '../../../util/generations.ts'
 import type { IncarnationId, MemberId } from '../../../util/ids.ts'
@@ -6,9 +7,9 @@ import { overloaded } from '../../../util/timing.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 import type { Hello } from '../../network/handshake.ts'
 import type { MessageOf } from '../../network/messages.ts'
-import type { PeerInfo } from '../../network/port.ts'
+import type { PeerInfo, Transport } from '../../network/port.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { ClusterStores } from '../members-table.ts'
 import type { heartbeatTopic } from '../messages.ts'
 import { isRolledBack } from './rollback-detection.ts'
 
@@ -29,11 +30,13 @@ type PeerIncarnations = {
   heardAtMs: number
 }
 
-type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
+type IncarnationTrackerOptions = Environment & {
+  stores: ClusterStores
+  transport: Transport
   /** Returns whether this node knows a primary, and so belongs to a running shop. */
-  readonly hasPrimary: () => boolean
+  hasPrimary: () => boolean
   /** Called when this node's data directory turns out to be stale and must not be used again. */
-  readonly onRollback: (reason: string) => void
+  onRollback: (reason: string) => void
 }
 
 /**

@@ -1,9 +1,17 @@
+import type { Environment } from '../../../util/environment.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { CommandId, MemberId } from '../../../util/ids.ts'
 import { every, noPrimary } from '../../../util/timing.ts'
+import type { LogClient } from '../../log/client.ts'
+import type { ClusterClock } from '../../log/cluster-clock.ts'
+import type { Transport } from '../../network/port.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
 import { findNameConflict, declareMember, updateMember } from '../commands.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { MessageFields } from '../fields.ts'
 import { describeSelf, type MemberJoin, type MemberRecord } from '../member.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
 import { memberListSchema, membersRpc, joinSchema, type MemberList } from '../messages.ts'
 
 const memberListTimeoutMs = 1_500
@@ -12,18 +20,18 @@ const reconcileIntervalMs = 2_000
 /** The maximum number of removed members' ids sent with the member list, most recent ones only. */
 const removedSentMax = 1_000
 
-type AdmissionOptions = Dependencies<
-  | 'clusterTime'
-  | 'commands'
-  | 'failureDetector'
-  | 'fields'
-  | 'log'
-  | 'members'
-  | 'release'
-  | 'rpc'
-  | 'stores'
-  | 'transport'
->
+type AdmissionOptions = Environment & {
+  clusterTime: ClusterClock
+  commands: { featureLevel: number }
+  failureDetector: FailureDetector
+  fields: MessageFields
+  log: LogClient
+  members: Members
+  release: string
+  rpc: RpcRouter
+  stores: ClusterStores
+  transport: Transport
+}
 
 /**
  * Admits new members through the log, serves the member list, and keeps this node's member record up to date.

@@ -1,12 +1,19 @@
 import type { CancelTimer } from '../../../util/clock.ts'
 import { Emitter } from '../../../util/emitter.ts'
+import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
-import type { PeerInfo } from '../../network/port.ts'
+import type { LogClient } from '../../log/client.ts'
+import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { Announcer } from '../announcements.ts'
+import type { MessageFields } from '../fields.ts'
 import { describeSelf } from '../member.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
 import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.ts'
+import type { Readiness } from '../readiness.ts'
 import { Bootstrap, type DialResult } from './bootstrap.ts'
 import { prepareStores } from './crash-recovery.ts'
 
@@ -38,18 +45,18 @@ const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
 
-type DiscoveryOptions = Dependencies<
-  | 'announcer'
-  | 'commands'
-  | 'fields'
-  | 'log'
-  | 'members'
-  | 'readiness'
-  | 'release'
-  | 'rpc'
-  | 'stores'
-  | 'transport'
->
+type DiscoveryOptions = Environment & {
+  announcer: Announcer
+  commands: { featureLevel: number }
+  fields: MessageFields
+  log: LogClient
+  members: Members
+  readiness: Readiness
+  release: string
+  rpc: RpcRouter
+  stores: ClusterStores
+  transport: Transport
+}
 
 /** Dials the `--join` addresses to join a cluster, bootstrap a new one, or reconnect after losing contact. */
 export class Discovery {

@@ -1,6 +1,8 @@
+import type { Environment } from '../../../util/environment.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { Transport } from '../../network/port.ts'
+import type { Hold } from '../timelines/hold.ts'
 
 /**
  * A node that other members reject keeps serving users for this long after its last connection to a member.
@@ -13,8 +15,10 @@ const pollIntervalMs = 1_000
  */
 const recheckAfterMs = 100
 
-type RejectionMonitorOptions = Dependencies<'hold' | 'transport'> & {
-  readonly members: () => readonly { readonly id: MemberId }[]
+type RejectionMonitorOptions = Environment & {
+  hold: Hold
+  transport: Transport
+  members: () => readonly { readonly id: MemberId }[]
 }
 
 /** Detects that every reachable member rejects this node, in which case the node stops serving users. */

@@ -1,18 +1,20 @@
 import type { CancelTimer } from '../../../util/clock.ts'
+import type { Environment } from '../../../util/environment.ts'
 import type { MemberId } from '../../../util/ids.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { Transport } from '../../network/port.ts'
 
 /** How often a node checks again for a connected peer that it trusts to send the member list. */
 const retryIntervalMs = 2_000
 
-type TrustedSourcesOptions = Dependencies<'transport'> & {
+type TrustedSourcesOptions = Environment & {
+  transport: Transport
   /** The known members. Empty before this node has a list. */
-  readonly members: () => readonly { readonly id: MemberId }[]
+  members: () => readonly { readonly id: MemberId }[]
   /**
    * Whether the peer is at a `--join` address. This node accepts a member list from such a peer, because all
    * members that it knows may have been replaced while it was down.
    */
-  readonly isTrusted: (peer: MemberId) => boolean
+  isTrusted: (peer: MemberId) => boolean
 }
 
 /**

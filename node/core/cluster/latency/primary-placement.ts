@@ -1,9 +1,14 @@
+import type { Environment } from '../../../util/environment.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { MemberId, Term } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
+import type { RaftDriver } from '../../log/driver.ts'
 import { quorumSize } from '../../raft/quorum.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { DrainTracker } from '../draining.ts'
+import type { FailureDetector } from '../failure-detector.ts'
 import type { MemberRecord } from '../member.ts'
+import type { Members } from '../members.ts'
+import type { RoundTrips } from './round-trips.ts'
 
 const checkIntervalMs = 10_000
 /** Another voter must be better in every check for this long. */
@@ -13,9 +18,13 @@ const gainMin = { share: 0.25, ms: 15 }
 /** From this load on, a round trip to a voter says more about its queue than about its distance. */
 const saturatedPercent = 90
 
-type PrimaryPlacementOptions = Dependencies<
-  'draining' | 'failureDetector' | 'members' | 'raftDriver' | 'roundTrips'
->
+type PrimaryPlacementOptions = Environment & {
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  members: Members
+  raftDriver: RaftDriver
+  roundTrips: RoundTrips
+}
 
 /** Moves the primary role to the voter that the operator has chosen, or else to where users wait least. */
 export class PrimaryPlacement {

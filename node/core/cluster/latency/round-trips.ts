@@ -1,8 +1,11 @@
+import type { Environment } from '../../../util/environment.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { WaitMeter } from '../../../util/wait-meter.ts'
 import { fullPacketPadding } from '../../network/frames.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { RpcRouter } from '../../network/rpc.ts'
+import type { Members } from '../members.ts'
 import { echoRpc } from '../messages.ts'
+import type { PrimaryTracker } from '../primary-tracker.ts'
 import { calmProbeIntervalMs, DelaySamples, lowerMedian } from './samples.ts'
 
 const probeTimeoutMs = 2_000
@@ -27,7 +30,11 @@ type ProbedLink = {
   distanceMs: number
 }
 
-type RoundTripsOptions = Dependencies<'members' | 'primaryTracker' | 'rpc'>
+type RoundTripsOptions = Environment & {
+  members: Members
+  primaryTracker: PrimaryTracker
+  rpc: RpcRouter
+}
 
 /** Times round trips with full-size packets, and splits each into the link's distance and its delay. */
 export class RoundTrips {

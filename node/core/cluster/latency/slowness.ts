@@ -1,7 +1,13 @@
+import type { Environment } from '../../../util/environment.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { alignedDelayMs } from '../../../util/timing.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { DrainTracker } from '../draining.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { Members } from '../members.ts'
+import type { PrimaryTracker } from '../primary-tracker.ts'
+import type { Readiness } from '../readiness.ts'
 import type { DiskWaits } from './disk-waits.ts'
+import type { RoundTrips } from './round-trips.ts'
 import { DelaySamples, lowerMedian } from './samples.ts'
 import { isFarFaster, SlownessVerdict, type SlowCause } from './verdict.ts'
 
@@ -19,9 +25,16 @@ const busyPrimaryPercent = 70
  */
 const peerSilenceMsMax = 6_000
 
-type SlownessMonitorOptions = Dependencies<
-  'draining' | 'failureDetector' | 'members' | 'primaryTracker' | 'readiness' | 'roundTrips'
-> & { readonly cpuTimeMs: () => number; readonly diskWaits: DiskWaits }
+type SlownessMonitorOptions = Environment & {
+  draining: DrainTracker
+  failureDetector: FailureDetector
+  members: Members
+  primaryTracker: PrimaryTracker
+  readiness: Readiness
+  roundTrips: RoundTrips
+  cpuTimeMs: () => number
+  diskWaits: DiskWaits
+}
 
 /** Compares this node's delays with its peers', and takes it out of service while it is far slower. */
 export class SlownessMonitor {

@@ -1,16 +1,17 @@
 import { Emitter } from '../../../util/emitter.ts'
-import { SoukError } from '../../../util/errors.ts'
+import type { Environment } from '../../../util/environment.ts'
+import { SoukError, assert } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import { seePage } from '../../../util/pages.ts'
 import { every, withTimeout } from '../../../util/timing.ts'
 import type { FencingRecord } from '../../network/handshake.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { PrimaryTracker } from '../primary-tracker.ts'
+import { checkTimeoutMs, type Hold } from './hold.ts'
 import type { Timeline } from './timeline.ts'
 
 /** How long a check that found no fencing record permits output. */
 const checkLifetimeMs = 10_000
-/** How long output and elections wait for a check. A backup that is down must not keep the shop closed. */
-export const checkTimeoutMs = 5_000
 /**
  * How often the primary checks although it has nothing to send. Storage providers charge per request, but a
  * takeover waits this long for a sign of life.
@@ -26,7 +27,12 @@ export type FencingSigner = {
 /** Why a cluster may cause no effect outside itself. */
 export type OutputRefusal = 'copy' | 'replaced' | 'on-hold'
 
-type FenceOptions = Dependencies<'hold' | 'primaryTracker' | 'stores'> & { readonly signer: FencingSigner }
+type FenceOptions = Environment & {
+  hold: Hold
+  primaryTracker: PrimaryTracker
+  stores: ClusterStores
+  signer: FencingSigner
+}
 
 function toSignedText({ cluster, replaces }: Omit<FencingRecord, 'signatures'>): string {
   return JSON.stringify([cluster, replaces])
@@ -54,11 +60,20 @@ export class TimelineFence {
   #startedAtMs = Infinity
   /** Emitted once, with the proof for the other members. The node must stop for good. */
   readonly replaced = new Emitter<[reason: string, record: FencingRecord]>()
-  /** Reads the storage that this cluster shares with its successors, and passes each record to `observe`. */
-  checkStorage: (() => Promise<void>) | null = null
+  /** Null if the cluster has no storage that it would share with a successor. */
+  #checkStorage: (() => Promise<void>) | null = null
 
   constructor(options: FenceOptions) {
     this.#options = options
+  }
+
+  /**
+   * Makes `permit` look for fencing records in the storage that this cluster shares with its successors.
+   * `check` must read that storage, and pass each record to `observe`.
+   */
+  attachStorage(check: () => Promise<void>): void {
+    assert(this.#checkStorage === null, 'only one module can attach a storage')
+    this.#checkStorage = check
   }
 
   start(): void {
@@ -126,8 +141,8 @@ export class TimelineFence {
     if (this.isCopy()) return 'copy'
     if (this.#isReplaced) return 'replaced'
     const { clock, hold } = this.#options
-    if (this.checkStorage !== null && clock.monotonicMs() >= this.#checkedUntilMs)
-      await (this.#check ??= this.#runCheck(this.checkStorage).finally(() => (this.#check = null)))
+    if (this.#checkStorage !== null && clock.monotonicMs() >= this.#checkedUntilMs)
+      await (this.#check ??= this.#runCheck(this.#checkStorage).finally(() => (this.#check = null)))
     if (this.#isReplaced) return 'replaced'
     return hold.mayLead() ? null : 'on-hold'
   }

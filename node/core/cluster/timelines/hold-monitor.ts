@@ -1,6 +1,11 @@
+import type { Environment } from '../../../util/environment.ts'
 import type { LogIndex, MemberId } from '../../../util/ids.ts'
 import { quorumSize } from '../../raft/quorum.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
+import type { PrimaryTracker } from '../primary-tracker.ts'
+import type { Hold } from './hold.ts'
 
 /**
  * Why the shop is on hold.
@@ -11,7 +16,13 @@ import type { Dependencies } from '../dependencies.ts'
  */
 export type HoldCause = 'outdated' | 'moved' | { readonly staleNodes: readonly string[] }
 
-type HoldMonitorOptions = Dependencies<'failureDetector' | 'hold' | 'members' | 'primaryTracker' | 'stores'>
+type HoldMonitorOptions = Environment & {
+  failureDetector: FailureDetector
+  hold: Hold
+  members: Members
+  primaryTracker: PrimaryTracker
+  stores: ClusterStores
+}
 
 /** Exchanges the nodes' evidence for a hold by heartbeat, and derives whether the whole shop is on hold. */
 export class HoldMonitor {

@@ -3,20 +3,25 @@
  */
 
 import { Emitter } from '../../../util/emitter.ts'
+import type { Environment } from '../../../util/environment.ts'
 import { extendGenerations, findForkIndex } from '../../../util/generations.ts'
 import type { LogIndex, MemberId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import type { LogEntry } from '../../raft/types.ts'
 import { ignoreDiskFull } from '../../sqlite/disk-full.ts'
-import type { Dependencies } from '../dependencies.ts'
-import { checkTimeoutMs } from './fencing.ts'
+import type { ClusterStores } from '../members-table.ts'
 import type { HoldNote, StoredHistory } from './hold-note.ts'
 
+/** How long output and elections wait for a check. A backup that is down must not keep the shop closed. */
+export const checkTimeoutMs = 5_000
 /** A larger step of the wall clock means that this process may have resumed from a snapshot with memory. */
 export const clockStepMsMax = 30_000
 const readSizeBytes = 1024 * 1024
 
-type HoldOptions = Dependencies<'stores'> & { readonly machineId: string | null }
+type HoldOptions = Environment & {
+  stores: ClusterStores
+  machineId: string | null
+}
 
 function isChange({ kind, data }: LogEntry): boolean {
   return kind === 'command' && !(tryParseJson(data) as { isHousekeeping?: true } | undefined)?.isHousekeeping

@@ -1,7 +1,10 @@
+import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
-import type { PeerInfo } from '../../network/port.ts'
-import type { Dependencies } from '../dependencies.ts'
+import type { PeerInfo, Transport } from '../../network/port.ts'
+import type { FailureDetector } from '../failure-detector.ts'
+import type { ClusterStores } from '../members-table.ts'
+import type { Members } from '../members.ts'
 import { siblingNodesMax } from '../messages.ts'
 import type { TimelineFence } from './fencing.ts'
 
@@ -27,8 +30,12 @@ const sightingsMax = 100
 
 type Sighting = { readonly description: string; readonly firstAtMs: number; readonly lastAtMs: number }
 
-type SiblingDetectorOptions = Dependencies<'failureDetector' | 'members' | 'stores' | 'transport'> & {
-  readonly fence: Pick<TimelineFence, 'isCopy'>
+type SiblingDetectorOptions = Environment & {
+  failureDetector: FailureDetector
+  members: Members
+  stores: ClusterStores
+  transport: Transport
+  fence: Pick<TimelineFence, 'isCopy'>
 }
 
 /**

@@ -1,9 +1,10 @@
 import { z } from 'zod'
 import { compiled } from '../../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../../util/ids.ts'
+import type { ThrottledLog } from '../../../util/throttled-log.ts'
 import { formatIssues } from '../frames.ts'
 import type { GossipVerdict } from '../messages.ts'
-import type { PeerTable } from '../peer-table.ts'
+import type { TransportHandlers } from '../port.ts'
 
 /** Maximum gossip message size. Fits the largest catalog version; gossipsub silently drops 4 MiB or more. */
 export const gossipSizeBytesMax = 3 * 1024 * 1024
@@ -21,7 +22,7 @@ export function validateGossip(
   topic: string,
   message: unknown,
   from: MemberId,
-  table: PeerTable,
+  table: { handlers: TransportHandlers | null; throttled: ThrottledLog; isRemoved(peer: MemberId): boolean },
 ): GossipVerdict {
   if (table.isRemoved(from)) return 'reject'
   const handler = table.handlers

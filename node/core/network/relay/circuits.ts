@@ -5,9 +5,10 @@
 
 import type { MemberId } from '../../../util/ids.ts'
 import { parseFrameValue, type Frame, type RelayFrame } from '../frames.ts'
-import type { Link, Pipe, PipeResult } from '../link.ts'
+import type { Link } from '../link.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
+import type { Pipe, PipeResult } from '../pipe.ts'
 import { lanes, type Lane } from '../port.ts'
 
 /** One end of a circuit: a connection between two members that a third member relays. */

@@ -74,7 +74,6 @@ export class SnapshotTransfer {
   constructor(options: SnapshotTransferOptions) {
     this.#options = options
     this.snapshotStore = options.snapshotStore
-    options.shop.versions.oldestNeeded = () => this.snapshotStore.pinnedVersion()
     options.rpc.handle(snapshotOpenRpc, async (from) => {
       const { id, source } = await this.snapshotStore.open('catalog', from)
       const { sizeBytes, membersVersion } = source

@@ -1,4 +1,4 @@
-import type { Core } from '../../../core/wiring.ts'
+import type { Core } from '../../../core/core.ts'
 import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
 import type { ImageService } from '../../../shop/images/images.ts'
 import type { ImageInventory } from '../../../shop/images/inventory.ts'

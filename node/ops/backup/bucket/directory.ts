@@ -1,4 +1,4 @@
-import type { Core } from '../../../core/wiring.ts'
+import type { Core } from '../../../core/core.ts'
 import type { NodeName } from '../../../util/ids.ts'
 import { every } from '../../../util/timing.ts'
 import { directoryHeartbeat } from '../messages.ts'

@@ -1,7 +1,7 @@
 /** Keeps fencing records in the bucket, where the hosts of a replaced cluster find them. */
 
+import type { Core } from '../../../core/core.ts'
 import { fencingRecordSchema, type FencingRecord } from '../../../core/network/handshake.ts'
-import type { Core } from '../../../core/wiring.ts'
 import type { Random } from '../../../util/clock.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'

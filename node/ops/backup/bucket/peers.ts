@@ -1,4 +1,4 @@
-import type { Core } from '../../../core/wiring.ts'
+import type { Core } from '../../../core/core.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { abandonedMax, bucketHeartbeat, type BucketReport } from '../messages.ts'
 import type { Bucket } from './port.ts'

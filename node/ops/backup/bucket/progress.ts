@@ -1,5 +1,5 @@
+import type { Core } from '../../../core/core.ts'
 import { getTrustedMs } from '../../../core/log/calendar.ts'
-import type { Core } from '../../../core/wiring.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { BucketReport } from '../messages.ts'
 import type { Position } from './retention.ts'

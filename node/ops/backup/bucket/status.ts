@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
+import type { Core } from '../../../core/core.ts'
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
-import type { Core } from '../../../core/wiring.ts'
 import type { BucketReport } from '../messages.ts'
 
 /** A change that waits for the bucket this long is a health issue, and so is a failure that lasts as long. */

@@ -1,7 +1,7 @@
 import type { StoredHistory } from '../../../core/cluster/timelines/hold-note.ts'
 import { clockStepMsMax } from '../../../core/cluster/timelines/hold.ts'
+import type { Core } from '../../../core/core.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
-import type { Core } from '../../../core/wiring.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import { every } from '../../../util/timing.ts'
 import { putFencingRecord, readFencingRecords } from '../bucket/fencing.ts'
@@ -39,7 +39,7 @@ export class HistoryMonitor {
   constructor(core: Core<ForkRows>, bucket: Bucket) {
     this.#core = core
     this.#bucket = bucket
-    core.fence.checkStorage = () => this.#check()
+    core.fence.attachStorage(() => this.#check())
     core.hold.requireBackupCheck()
   }
 

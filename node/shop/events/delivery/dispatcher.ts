@@ -1,5 +1,5 @@
+import type { Core } from '../../../core/core.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
-import type { Core } from '../../../core/wiring.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'

@@ -1,6 +1,6 @@
+import type { Core } from '../../../core/core.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Rpc } from '../../../core/network/messages.ts'
-import type { Core } from '../../../core/wiring.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
 /** Characters of a response retained for diagnosis. */

@@ -1,9 +1,9 @@
 /** Runs the attempts of a channel on other members, so that the primary only decides what is due. */
 
 import { z } from 'zod'
-import { checkTimeoutMs as fenceTimeoutMs } from '../../../core/cluster/timelines/fencing.ts'
+import { checkTimeoutMs as fenceTimeoutMs } from '../../../core/cluster/timelines/hold.ts'
+import type { Core } from '../../../core/core.ts'
 import { rpc } from '../../../core/network/messages.ts'
-import type { Core } from '../../../core/wiring.ts'
 import { isSoukError, SoukError } from '../../../util/errors.ts'
 import { compiled, text } from '../../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../../util/ids.ts'

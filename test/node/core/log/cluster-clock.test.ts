@@ -13,7 +13,13 @@ function node(feed: 'log' | 'broadcast', rowMs: number | null): { start: () => C
   const { shop } = memoryStores()
   shop.setReplicationMode(feed)
   if (rowMs !== null) shop.transaction((tables) => tables.setClusterTimeMs(rowMs))
-  return { scheduler, clock, shop, start: () => new ClusterClock({ clock, shop, logger: silent }) }
+  const readPeerClocks = () => ({ wallsMs: [], isQuorum: true })
+  return {
+    scheduler,
+    clock,
+    shop,
+    start: () => new ClusterClock({ clock, shop, logger: silent, readPeerClocks }),
+  }
 }
 type Simulated = { scheduler: Scheduler; clock: SimClock; shop: ShopDatabase }
 

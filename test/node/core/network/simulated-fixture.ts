@@ -1,7 +1,8 @@
 import { parseMemberId, parseNodeName } from '../../../../node/util/ids.ts'
-import { SimKeyring, SimNetwork, type NetworkSettings } from '../../../sim/machines/network.ts'
+import { SimKeyring, SimNetwork } from '../../../sim/machines/network.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import type { NetworkSettings } from '../../../sim/machines/wire.ts'
 import {
   RecordingHandlers,
   clusterA,

@@ -5,7 +5,7 @@ import { test } from 'vitest'
 import { entrySizeBytes, RaftLog, tailEntriesMax } from '../../../../node/core/raft/log.ts'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import { cases, seed as firstSeed } from '../../../harness/settings.ts'
-import { MemoryLog } from './cluster.ts'
+import { MemoryLog } from './member.ts'
 import { randomFrom } from './simulation.ts'
 
 const seeds = cases(300)

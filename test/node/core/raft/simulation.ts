@@ -6,7 +6,8 @@ import { appendBytesMax } from '../../../../node/core/raft/replication.ts'
 import type { RaftConfig, RaftInput } from '../../../../node/core/raft/types.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { RaftViolation } from './checks.ts'
-import { memberId, RaftCluster, type ClusterNode, type ClusterOptions, type Envelope } from './cluster.ts'
+import { memberId, RaftCluster, type ClusterOptions, type Envelope } from './cluster.ts'
+import type { ClusterNode } from './member.ts'
 
 /** Returns a seeded random number generator (Mulberry32). */
 export function randomFrom(seed: number): () => number {

@@ -7,7 +7,8 @@ import type {
   RaftOptions,
 } from '../../../../node/core/raft/types.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
-import { logOfTerms, memberId, MemoryLog } from './cluster.ts'
+import { logOfTerms, memberId } from './cluster.ts'
+import { MemoryLog } from './member.ts'
 
 type SoloOptions = {
   readonly config: RaftConfig

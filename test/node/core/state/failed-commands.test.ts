@@ -125,7 +125,12 @@ test('a node refuses a request for an hour after its process has ended twice wit
   const runAt = (directory: string, wallMs: number, fingerprint = request.fingerprint): string => {
     using stack = new DisposableStack()
     const { local } = stack.adopt(openStores(directory, options()), (stores) => stores.close())
-    const guard = new CrashGuard({ local, logger, clock: { wallMs: () => wallMs } as Clock })
+    const guard = new CrashGuard({
+      local,
+      logger,
+      clock: { wallMs: () => wallMs } as Clock,
+      listPeerCrashes: () => [],
+    })
     const crashed = temporaryDirectory()
     guard.run({ ...request, fingerprint }, () => cpSync(directory, crashed, { recursive: true }))
     return crashed

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
+import { coreStorage } from '../../../../node/core/state/core-schema.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import {
   createLayout,
@@ -26,7 +27,9 @@ test.for<[string, Partial<StorageDefinition>[]]>([
   ['declares table members a second time', [{ tables: { members: 'voters' } }]],
   ['declares meta key total a second time', [{ meta: { total: 'voters' } }, { meta: { total: 'voters' } }]],
 ])('an application is rejected: %s', ([message, modules]) => {
-  expect(() => createLayout(modules.map((each, index) => owner(`m${index}`, each)))).toThrow(message)
+  expect(() =>
+    createLayout([coreStorage, ...modules.map((each, index) => owner(`m${index}`, each))]),
+  ).toThrow(message)
 })
 
 test('two modules can’t share a name, because it numbers their migrations', () => {

@@ -85,7 +85,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
   test('retains the versions that a snapshot reader needs', () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
-    shop.versions.oldestNeeded = () => 5
+    shop.versions.readers.add(() => 5)
     shop.transaction((tables) => {
       for (let version = 1; version <= 2_010; version += 1)
         tables.versions.append({ version, previousDigest: digest, digest, changes: [] })

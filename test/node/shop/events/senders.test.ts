@@ -50,7 +50,7 @@ function interceptOnce(
       clock.timer(0, () => interrupt(host))
       await pause(clock, delayMs)
     }
-    if (step === 'has its permit') fence.checkStorage = intercept
+    if (step === 'has its permit') fence.attachStorage(intercept)
     host.composeMail = async (event, audience) => {
       if (audience === 'merchant') return null
       if (step === 'renders') await intercept()

@@ -4,7 +4,8 @@ import { encodeConfig } from '../../../../../node/core/raft/config.ts'
 import { appendBytesMax } from '../../../../../node/core/raft/replication.ts'
 import type { LogEntry, RaftEffects, RaftInput, RaftMessage } from '../../../../../node/core/raft/types.ts'
 import type { MemberId } from '../../../../../node/util/ids.ts'
-import { memberId, RaftCluster, type ClusterNode, type DriverMutant, type Envelope } from '../cluster.ts'
+import { memberId, RaftCluster, type DriverMutant, type Envelope } from '../cluster.ts'
+import type { ClusterNode } from '../member.ts'
 
 /** Bounds one `settle`, to detect a livelock. */
 const deliveriesMax = 10_000

@@ -1,0 +1,122 @@
+/**
+ * What the databases need to know about the modules. `Module` and `Application` extend these types, so that
+ * this folder depends on neither.
+ */
+
+import type { z } from 'zod'
+import type { LogIndex, UserId } from '../../util/ids.ts'
+import type { Trigger } from '../sqlite/changesets.ts'
+import type { Connection } from '../sqlite/connection.ts'
+import type { Meta } from '../sqlite/meta.ts'
+import type { CommandTable } from './commands.ts'
+import type { JsonColumn } from './dropped-fields.ts'
+import type { StorageDefinition, Layout } from './layout.ts'
+import type { CoreRows } from './rows.ts'
+
+/** Turns `A | B` into `A & B`. */
+type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never
+
+/**
+ * A function type with the bivariant parameters of a method, so that every module is assignable to `Module`.
+ */
+type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call']
+
+/** One database, as a module's table classes use it. */
+export type Database = { readonly connection: Connection; readonly meta: Meta }
+
+/** What is stored of an event. */
+export type StoredEvent = {
+  readonly number: number
+  readonly type: string
+  /** The id of what the event is about. */
+  readonly subject: string
+  /**
+   * Which version of the subject the event is about, as its module counts them. 0 if only the current one
+   * matters.
+   */
+  readonly subjectVersion: number
+}
+
+/** The events of a module. */
+export type Events<Rows = unknown, Type extends string = string, Payload = z.ZodRawShape> = {
+  /**
+   * Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them.
+   */
+  readonly types: readonly Type[]
+  /** The schemas of the fields that `load` adds to an event. */
+  readonly payload: Payload
+  /** Reads an event's fields from the current rows. A field that is null or undefined is left out. */
+  readonly load: Method<
+    [rows: Rows, event: StoredEvent],
+    { readonly [Name in keyof NoInfer<Payload>]?: z.output<Payload[Name]> | null | undefined }
+  >
+}
+
+/**
+ * The part of a module that concerns `shop.db` and `local.db`. `Rows` and `LocalRows` are the module's table
+ * classes, and `Needs` are the modules that it needs.
+ */
+export type ModuleState<
+  Needs extends readonly Typed<'rows'>[] = [],
+  Rows = unknown,
+  LocalRows = unknown,
+> = StorageDefinition & {
+  readonly name: string
+  /** SQL triggers on the tables of `shop.db`, by which the module follows the writes of another. */
+  readonly triggers?: readonly Trigger[]
+  /** The JSON that commands rewrite. The primary warns if that drops a field which the schema lacks. */
+  readonly jsonColumns?: readonly JsonColumn[]
+
+  /**
+   * Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in
+   * `apply`.
+   */
+  rows?(
+    database: Database,
+    rows: CoreRows & { readonly application: StateDefinition } & Combined<Needs, 'rows'>,
+  ): Rows
+  /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
+  localRows?(database: Database): LocalRows
+  /**
+   * Returns the log index of the latest erasure of personal data. The log is compacted through it promptly.
+   */
+  erasedIndex?(rows: Rows): LogIndex
+  /**
+   * Deletes an erased user's rows from `shop.db`. It runs within the erasing command, so it must be
+   * bounded.
+   */
+  eraseUser?(rows: Rows, user: UserId): void
+  /** Deletes an erased user's rows from `local.db`, on every node. */
+  eraseLocalUser?(rows: LocalRows, user: UserId): void
+  /**
+   * Deletes what `local.db` records about other members. It runs when `souk recover` starts a new cluster
+   * without them.
+   */
+  forgetMembers?(rows: LocalRows): void
+}
+
+/** A module whose `types` have these keys. See `Module`. */
+type Typed<Key extends string> = { readonly types?: Readonly<Record<Key, unknown>> }
+
+/**
+ * Combines one of the `types` of all `Modules`. For example, the key `rows` gives all their table classes.
+ */
+export type Combined<Modules extends readonly Typed<Key>[], Key extends string> = Intersection<
+  NonNullable<Modules[number]['types']>[Key]
+>
+
+/** A list of modules, from which the types of their table classes can be looked up. */
+export type StateModules = readonly (ModuleState & Typed<'rows' | 'localRows'>)[]
+
+/** The part of an application from which its databases are built. */
+export type StateDefinition<Modules extends StateModules = StateModules> = {
+  /** In dependency order, which is also the order in which they are created and started. */
+  readonly modules: Modules
+  readonly layout: Layout
+  readonly commands: CommandTable
+  readonly events: readonly Events[]
+}

@@ -123,7 +123,7 @@ export class Host {
   snapshot(): () => Promise<void> {
     const toPath = (name: string): string => join(this.machine.configDirectory, name)
     const readAll = (): Map<string, Buffer> => {
-      const names = globSync('{*,theme/*,theme/fonts/*}', { cwd: this.machine.configDirectory })
+      const names = globSync('*', { cwd: this.machine.configDirectory })
       const files = names.filter((name) => statSync(toPath(name), { throwIfNoEntry: false })?.isFile())
       return new Map(files.map((name) => [name, readFileSync(toPath(name))]))
     }
@@ -203,8 +203,7 @@ export class Host {
   async write(changes: Changes): Promise<void> {
     const { configDirectory } = this.machine
     const files = new Map<string, string>()
-    const theme = changes['SOUK_THEME'] ? { SOUK_THEME: await this.#copyTheme(changes['SOUK_THEME']) } : {}
-    const saved = mapFiles({ ...changes, ...theme }, (content, name) => {
+    const saved = mapFiles(changes, (content, name) => {
       files.set(name, content)
       return join(configDirectory, name)
     })
@@ -245,23 +244,6 @@ export class Host {
       await file.chown(-1, owner.gid)
       await file.chmod(0o640)
     })
-  }
-
-  /**
-   * Copies a theme to /etc/souk, because the service can't read home directories. Returns the copy's path.
-   */
-  async #copyTheme(source: string): Promise<string> {
-    const target = join(this.machine.configDirectory, 'theme')
-    const list = (cwd: string): string[] =>
-      globSync('{theme.json,theme.css,texts.json,logo.*,logo-dark.*,favicon.*,*.woff2,fonts/*.woff2}', {
-        cwd,
-      })
-    const names = list(source)
-    for (const path of [this.machine.configDirectory, target, join(target, 'fonts')])
-      makeReadableDirectory(path)
-    for (const name of list(target)) if (!names.includes(name)) rmSync(join(target, name))
-    for (const name of names) await this.writeFile(join('theme', name), readFileSync(join(source, name)))
-    return target
   }
 
   /** Returns the changes that remove all shared settings, so that those of another shop can replace them. */

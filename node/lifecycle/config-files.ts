@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs'
 import { isSessionToken } from '../../http/core/auth/tokens.ts'
-import { readTheme, type ThemeDirectory } from '../../http/core/ui/theme/directory.ts'
 import { readBackupKey } from '../process/backup/backup-key.ts'
 import { UsageError } from '../process/flags/command-line.ts'
 import type { NodeFlags } from '../process/flags/flags.ts'
@@ -13,7 +12,6 @@ import { listBuiltInGateways, readGatewaySecrets } from '../process/payment-gate
 import { Keyring } from '../process/secrets/keyring.ts'
 import type { SmtpClient } from '../shop/mail/port.ts'
 import type { GatewayDefinition } from '../shop/payments/gateway.ts'
-import { isSoukError } from '../util/errors.ts'
 import { logLevels, type LogLevel } from '../util/log-level.ts'
 
 /** Minimum length of the admin token. A shorter one could be guessed. */
@@ -44,15 +42,6 @@ function readLogLevel(path: string): LogLevel {
   if (level === undefined)
     throw new UsageError(`--log-level-file: ${path} holds none of ${logLevels.join(', ')}`)
   return level
-}
-
-function loadTheme(directory: string): ThemeDirectory {
-  try {
-    return readTheme(directory)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    throw new UsageError(`--theme: ${directory}: ${error.message}`)
-  }
 }
 
 function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SmtpClient | null {
@@ -88,6 +77,5 @@ export function readReloadableConfig(
     certificate: readOwnCertificate(flags.https, readFile),
     smtp: loadSmtpClient(flags),
     heartbeatUrl: readHeartbeatUrl(flags),
-    theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
   }
 }

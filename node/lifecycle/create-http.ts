@@ -9,12 +9,11 @@ import { features } from './features.ts'
 /** Creates the HTTP application without opening a port. */
 export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp {
   const { flags, keyring, logger, version, passwordLinks, extensions } = context
-  const { adminToken, theme } = context.reloadable.files
   const { publicUrl, trustedProxies, shoppersPerAddress, corsOrigins } = flags
   const httpApp = createHttp({
     node: node.api,
     signer: keyring,
-    adminToken,
+    adminToken: context.reloadable.files.adminToken,
     logger,
     now: () => Date.now(),
     version,
@@ -31,7 +30,6 @@ export function createHttpApp(context: ProcessContext, node: SoukNode): HttpApp 
     features,
     extensions,
   })
-  if (theme !== null) httpApp.setTheme(theme)
   httpApp.loadAssets()
   return httpApp
 }

@@ -56,7 +56,7 @@ function reload(parts: ProcessParts): boolean {
   const { flags, gateways, reloadable, node, httpApp, logger } = parts
   try {
     const { keyring, ...files } = readReloadableConfig(flags, gateways)
-    const { adminToken, logLevel, theme } = files
+    const { adminToken, logLevel } = files
     const sharedSettings = parts.readSharedSettings()
     parts.backupTarget.reload?.()
     reloadable.sharedSettings = sharedSettings
@@ -64,12 +64,11 @@ function reload(parts: ProcessParts): boolean {
     node.api.certificates.retry()
     parts.keyring.replaceKeys(keyring)
     httpApp.setAdminToken(adminToken)
-    if (theme !== null) httpApp.setTheme(theme)
     logger.level = logLevel
     logger.info(
       { keys: keyring.ids, logLevel },
       'SIGHUP: reloaded the secret, the administrator token, the SMTP and heartbeat URLs, the ' +
-        'payment and S3 keys, the certificate, the log level and the theme',
+        'payment and S3 keys, the certificate and the log level',
     )
     return true
   } catch (error) {

@@ -42,6 +42,6 @@ describe('an SVG logo', needs(chromium), () => {
   test.for(['', '<unclosed>'])('with the content "%s" is refused at its field', async (content) => {
     const { page, upload } = await openForm()
     await upload(toSvg('', content))
-    expect(await page.textContent('#logo-error')).toContain('damaged or empty')
+    expect(await page.textContent('#logo-error')).toContain('export it as PNG')
   })
 })

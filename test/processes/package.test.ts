@@ -6,7 +6,7 @@
  */
 
 import { isAscii } from 'node:buffer'
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,6 @@ import { pathToFileURL } from 'node:url'
 import { unzipSync } from 'fflate'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
-import { drawnLogoLimits } from '../../http/core/ui/theme/logo.ts'
 import { Thread } from '../../node/core/thread.ts'
 import { addSampleCheckout } from '../../scripts/cluster/sample-shop.ts'
 import { buyerContact } from '../fixtures/invoices.ts'
@@ -218,19 +217,6 @@ test('the bundle renders the same e-invoice as the checkout', async () => {
   const bundled = await render(join(out, 'bundle/lib/http-shop-invoices-pdf-worker.js'))
   expect(bundled.includes('factur-x.xml')).toBe(true)
   expect(bundled.equals(await render(join(root, 'http/shop/invoices/pdf/worker.ts')))).toBe(true)
-})
-
-test('the bundle draws the same logo as the checkout', async () => {
-  const svg = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 90 20"><text y="15">Souk</text></svg>'
-  const limits = JSON.stringify({ ...drawnLogoLimits, timeoutMs: 60_000 })
-  const draw = (script: string, directory: string): string => {
-    const env = { FONTCONFIG_FILE: join(directory, 'http/core/ui/theme/svg-fonts.conf') }
-    const options = { env, input: svg, encoding: 'utf8' } as const
-    return execFileSync(process.execPath, [join(directory, script), limits], options)
-  }
-  const bundled = draw('lib/http-core-ui-theme-svg-process.js', join(out, 'bundle'))
-  expect(bundled).toContain('base64')
-  expect(bundled).toBe(draw('http/core/ui/theme/svg-process.ts', root))
 })
 
 test('every chunk is ASCII, which V8 keeps in one byte per character', () => {

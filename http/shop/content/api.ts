@@ -8,7 +8,6 @@ import {
 } from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
 import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/shop/theme/schema/brand.ts'
-import { brandSetting } from '../../../node/shop/theme/settings.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
 import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
@@ -37,11 +36,11 @@ export const brandRoutes = singletonEndpoints('/api/admin/shop', {
   },
   body: brandBody,
   response: brandSchema,
-  read: ({ node }) => node.settings.read(brandSetting),
+  read: ({ node }) => node.themes.readBrand(),
   write: async (request, ifMatch) => {
-    const { settings } = request.shop.node
-    await writeBrand(request, checkBrand(request.body), ifMatch ?? settings.read(brandSetting).revision)
-    return settings.read(brandSetting)
+    const { themes } = request.shop.node
+    await writeBrand(request, checkBrand(request.body), ifMatch ?? themes.readBrand().revision)
+    return themes.readBrand()
   },
 })
 

@@ -6,14 +6,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Brand, listLogoErrors } from '../../../node/shop/theme/schema/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '../../../node/shop/theme/schema/payment-texts.ts'
-import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest, requireValid } from '../../../node/util/field-errors.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
-import { withPixelLogos } from '../../core/ui/theme/logo.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -89,16 +87,13 @@ export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]
 }
 
 /**
- * Stores the merchant's brand. A new SVG logo becomes a PNG.
- * @throws `forbidden`, `invalid-request` for a dark logo without a logo, and like `settings.write`
+ * Stores the merchant's brand.
+ * @throws `forbidden`, `invalid-request` for an invalid logo, and like `settings.write`
  */
-export async function writeBrand(visit: AdminVisit, given: Brand, revision: number): Promise<void> {
+export async function writeBrand(visit: AdminVisit, brand: Brand, revision: number): Promise<void> {
   const { staff } = visit
-  const { settings } = visit.shop.node
-  const brand = hasPermission(staff, 'settings:write')
-    ? await withPixelLogos(given, settings.read(brandSetting).value)
-    : given
-  const current = settings.read(brandSetting)
+  const { themes } = visit.shop.node
+  const current = themes.readBrand()
   // The comparisons must be with the revision that the write replaces.
   if (
     current.revision !== revision &&
@@ -111,12 +106,9 @@ export async function writeBrand(visit: AdminVisit, given: Brand, revision: numb
   if (!hasPermission(staff, 'settings:write')) requireSameRestricted(current.value, brand)
   allowLivePaymentTexts(visit, listChangedPaymentTexts(current.value.texts, brand.texts))
   requireValid(listLogoErrors(brand, current.value))
-  if (
-    brand.darkLogo !== undefined &&
-    (brand.logo ?? settings.read(brandDefaultsSetting).value.logo) === undefined
-  ) {
+  if (brand.darkLogo !== undefined && brand.logo === undefined) {
     const message = 'a logo for dark mode needs a logo for light mode too'
     throw invalidRequest(message, [{ path: 'darkLogo', message }])
   }
-  await settings.write(brandSetting, brand, revision)
+  await themes.writeBrand(brand, revision)
 }

@@ -7,7 +7,6 @@ import type { Block, MailRule } from '../../core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
 import { computePalette, isDark } from '../../core/ui/theme/colors.ts'
-import { toPixelFile } from '../../core/ui/theme/logo.ts'
 import { createFrame } from '../content/mail.ts'
 import { flattenLogo } from '../images/resize.ts'
 import { attachPhotos } from './photos.ts'
@@ -80,7 +79,7 @@ async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise
   if (logo === undefined) return null
   try {
     const background = computePalette({ accent, paper }).paper
-    const { width, height, bytes } = await flattenLogo(await toPixelFile(logo), background)
+    const { width, height, bytes } = await flattenLogo(Buffer.from(logo.base64, 'base64'), background)
     const cid = 'logo@shop'
     const attachment = { cid, filename: 'logo.png', contentType: 'image/png', content: bytes }
     return { cid, width: Math.round(width / 2), height: Math.round(height / 2), attachment }

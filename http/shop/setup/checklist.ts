@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { resolveBrand } from '../../../node/shop/theme/schema/brand.ts'
+import { defaultBrand } from '../../../node/shop/theme/schema/brand.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
@@ -86,7 +86,7 @@ function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
 }
 
 function checkStorefront({ branding }: AppContext): string | null {
-  const { name } = resolveBrand({}, {})
+  const { name } = defaultBrand
   if (branding.brand.name !== name) return null
   return t('Your pages and emails still say “{name}”. Enter your shop’s name, and choose its language.', {
     name,

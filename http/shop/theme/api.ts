@@ -15,7 +15,7 @@ import { sharedEndpoint } from '../../core/routes/shared.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { archiveSizeBytesMax, exportTheme, importTheme } from './archive.ts'
-import { convertLogos, discardDraft, editDraft, publishDraft, readDraft, withRevision } from './draft.ts'
+import { discardDraft, editDraft, publishDraft, readDraft, withRevision } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
 import { readWelcome, updateWelcome, welcomeSchema } from './welcome.ts'
 
@@ -73,11 +73,10 @@ export const themeRoutes = [
     responses: { 200: draftResponse },
     handler: async ({ shop, staff, context, body }) => {
       const ifMatch = readIfMatch(context)
-      const fields = await convertLogos(shop, staff, body)
       await editDraft(shop, staff, () => {
         if (ifMatch !== null && ifMatch !== readDraft(shop).revision)
           throw new SoukError('precondition-failed', staleRevisionMessage)
-        return fields
+        return body
       })
       return toDraftResult(shop)
     },

@@ -1,7 +1,4 @@
-/**
- * Exports and imports a theme as a ZIP archive. It has the files of a `--theme` directory, and the images
- * that they name.
- */
+/** Exports and imports a theme as a ZIP archive, with the images that the theme names. */
 
 import { buffer } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
@@ -19,11 +16,11 @@ import { requireFreshLogin } from '../../core/routes/fresh-login.ts'
 import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { checkChanges } from '../../core/ui/theme/checks.ts'
-import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
 import { streamZip, type ZipEntry } from '../../core/zip.ts'
 import { allowPaymentTexts } from '../content/permissions.ts'
 import { getUploader } from '../images/uploads.ts'
-import { convertLogos, editDraft, readDraft } from './draft.ts'
+import { editDraft, readDraft } from './draft.ts'
+import { parseThemeFiles, themeFilePattern, type ThemeFiles } from './files.ts'
 import { listThemeProblems } from './problems.ts'
 import { archivedSnippets } from './slots.ts'
 
@@ -67,7 +64,7 @@ export function exportTheme(visit: AdminVisit): Response {
  * Returns the files of an archive, without those that file managers add.
  * @throws `invalid-request`, `too-large`
  */
-async function unzip(bytes: Buffer): Promise<ThemeFiles> {
+async function unzip(bytes: Buffer): Promise<Map<string, Buffer>> {
   const { fromBufferPromise } = await import('yauzl')
   const files: [path: string, bytes: Buffer][] = []
   let sizeBytes = 0
@@ -134,6 +131,8 @@ export async function importTheme(
     throw new SoukError('forbidden', 'only an owner may import snippets')
   if (withSnippets && !dryRun) requireFreshLogin(visit)
   const files = await unzip(bytes)
+  // Only a browser can turn an SVG logo into the PNG that the shop needs. Import the rest of the theme.
+  const svgLogos = ['logo.svg', 'logo-dark.svg'].filter((path) => files.delete(path))
   const { brand, fields } = parseThemeFiles(files)
   const [snippets] = archivedSnippets.list(shop)
   const snippetsFile = files.get(snippetsPath)
@@ -144,7 +143,7 @@ export async function importTheme(
   const texts = fields.texts && { ...before.texts, ...fields.texts }
   // A dry run must refuse them too, and no image is stored for an import that is refused.
   allowPaymentTexts(staff, listChangedPaymentTexts(before.texts, texts ?? before.texts))
-  const checked = await convertLogos(shop, staff, checkChanges(before, { ...fields, texts }))
+  const checked = checkChanges(before, { ...fields, texts })
   const changes = await storeImages(shop, files, checked, dryRun)
   const after = applyFields(before, changes)
   const changed: string[] = (Object.keys(changes) as (keyof ThemeFields)[]).filter(
@@ -158,6 +157,11 @@ export async function importTheme(
   const known = new Set([...listImages(fields)].map(toImagePath))
   if (snippets) known.add(snippetsPath)
   const warnings = [
+    ...svgLogos.map((path) =>
+      t('{path} is not imported. Upload it under Online store → Storefront, where it becomes a PNG.', {
+        path,
+      }),
+    ),
     ...[...files.keys()]
       .filter((path) => !themeFilePattern.test(path) && !known.has(path))
       .map((path) => t('{path} is not imported, because it is not part of a theme.', { path })),

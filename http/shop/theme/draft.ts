@@ -12,7 +12,6 @@ import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { listTextErrors } from '../../core/ui/theme/checks.ts'
-import { withPixelLogos } from '../../core/ui/theme/logo.ts'
 import { allowPaymentTexts, allowLivePaymentTexts } from '../content/permissions.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
@@ -61,18 +60,6 @@ export async function editDraft(
   change: (theme: Theme) => ThemeFields,
 ): Promise<void> {
   await shop.node.themes.editDraft(toEditor(staff), change)
-}
-
-/**
- * Returns uploaded fields with a PNG for each new SVG logo. `editDraft` refuses those of other roles.
- * @throws like `withPixelLogos`
- */
-export async function convertLogos(
-  shop: AppContext,
-  staff: Staff,
-  fields: ThemeFields,
-): Promise<ThemeFields> {
-  return mayChange(staff, 'logo') ? await withPixelLogos(fields, readDraft(shop).theme) : fields
 }
 
 /**

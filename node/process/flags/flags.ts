@@ -123,13 +123,6 @@ export const nodeFlags = {
     fallback: '5m',
   },
   ...gatewayFlags,
-  theme: {
-    value: 'DIR',
-    help:
-      'directory with theme.json, theme.css, fonts, logos and texts.json: ' +
-      'the default theme, which the admin overrides',
-    optional: true,
-  },
   extension: {
     value: 'FILE[,…]',
     help: 'a .ts or .js module that extends the shop, the same on all nodes; it is trusted code',
@@ -277,7 +270,7 @@ export const nodeFlags = {
   'log-level': { value: 'debug|info|warn|error', help: 'log level', fallback: 'info' },
   'log-level-file': {
     value: 'FILE',
-    help: 'file that overrides --log-level; SIGHUP reloads it, the secret files and --theme',
+    help: 'file that overrides --log-level; SIGHUP reloads it and the secret files',
     optional: true,
   },
   ...removedFlags,
@@ -327,7 +320,6 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     trustedProxies: given.trustedProxy ?? new BlockList(),
     p2pListen: given.p2p,
     corsOrigins: given.corsOrigin ?? [],
-    themeDirectory: given.theme,
     extensionFiles: (given.extension ?? '').split(',').filter((file) => file !== ''),
     backups: checkBackupFlags(given),
   }

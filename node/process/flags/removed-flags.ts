@@ -22,6 +22,11 @@ export const removedFlags = {
     'First connect Stripe, PayPal or another gateway, or enable bank transfer: a shop without any payment ' +
       'method takes orders without payment.',
   ),
+  theme: defineRemovedFlag(
+    'theme',
+    'The shop keeps the look that the directory gave it. Keep the files, because you apply later changes by ' +
+      'importing them as a ZIP file, in the admin under Online store > Theme.',
+  ),
 } as const satisfies FlagTable
 
 /**

@@ -5,7 +5,7 @@ import { splitHostPort } from '../flags/flag-values.ts'
 import { nodeFlags } from '../flags/flags.ts'
 import { isWildcard } from '../network/reachable.ts'
 
-/** The flags that describe one host. The theme is replicated by the node that has it. */
+/** The flags that describe one host. */
 const ownFlags: readonly string[] = [
   'name',
   'data',

@@ -31,8 +31,8 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
 }
 
 /**
- * Reads the letterhead from the settings `brand-defaults` and `brand`, which `http/` writes. The brand takes
- * precedence.
+ * Reads the letterhead from the setting `brand`. A field that the brand lacks comes from `brand-defaults`,
+ * where the flag `--theme` of 1.0.0-rc.3 has stored it.
  */
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const defaults = readBrand(settings, 'brand-defaults')

@@ -14,22 +14,13 @@ export const brandSetting: Setting<Brand> = {
   // Their bytes would tell a reader nothing.
   secretFields: ['logo', 'darkLogo', 'favicon'],
 }
-/** The brand that was last read from the `--theme` directory. */
-export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
-
-/** The fields that the `--theme` directory has set. They name products as its files do, by handle. */
-export const themeDefaultsSetting: Setting<ThemeFields> = {
-  name: 'theme-defaults',
+/** The fields that staff have published, except those that the brand stores. */
+export const themeSetting: Setting<ThemeFields> = {
+  name: 'theme',
   schema: themeBody,
   initial: {},
   isDivisible: true,
   isLarge: true,
-  secretFields: 'all',
-}
-/** The fields that staff have published, except those that the brand stores. */
-export const themeSetting: Setting<ThemeFields> = {
-  ...themeDefaultsSetting,
-  name: 'theme',
   // Their bytes would tell a reader nothing.
   secretFields: ['fonts'],
   mapProducts: (fields, map) => mapHandles(fields, 'products', map),
@@ -38,5 +29,16 @@ export const themeSetting: Setting<ThemeFields> = {
 export const draftSetting: Setting<ThemeFields> = {
   ...themeSetting,
   name: 'theme-draft',
+  secretFields: 'all',
+}
+
+/** The brand that the flag `--theme` of 1.0.0-rc.3 has stored. Saving the brand empties this setting. */
+export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
+/** The other fields that `--theme` has stored. They name products by handle. Nothing writes them anymore. */
+export const themeDefaultsSetting: Setting<ThemeFields> = {
+  name: 'theme-defaults',
+  schema: themeBody,
+  initial: {},
+  isDivisible: true,
   secretFields: 'all',
 }

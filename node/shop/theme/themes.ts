@@ -7,7 +7,7 @@ import { collectionRecords } from '../collections/collection.ts'
 import { pageRecords } from '../content/content-page.ts'
 import type { Batch } from '../records/batch.ts'
 import type { RecordService } from '../records/records.ts'
-import type { Setting } from '../settings/setting.ts'
+import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { followCollection, followPage } from './handles.ts'
 import type { Brand } from './schema/brand.ts'
@@ -77,10 +77,33 @@ export class ThemeService {
       })
   }
 
-  /** Returns the settings that make up the published look. Each is the same object until it changes. */
+  /**
+   * Returns the brand and its revision. In a shop that used the flag `--theme` of 1.0.0-rc.3, the brand
+   * includes what that flag has stored, so that the shop keeps its name, language and logo.
+   */
+  readBrand(): SettingValue<Brand> {
+    const { value: own, revision } = this.#settings.read(brandSetting)
+    const value = { ...this.#settings.read(brandDefaultsSetting).value }
+    // The directory's logo for dark mode does not belong to a logo that staff have uploaded.
+    if (own.logo !== undefined) delete value.darkLogo
+    const texts = value.texts && { texts: { ...value.texts, ...own.texts } }
+    return { value: { ...value, ...own, ...texts }, revision }
+  }
+
+  /**
+   * Replaces the whole brand, including the part that `--theme` has stored.
+   * @throws like `SettingsService.write`
+   */
+  async writeBrand(brand: Brand, revision: number): Promise<void> {
+    await this.#settings.write(brandSetting, brand, revision)
+    if (!isSameJson(this.#settings.read(brandDefaultsSetting).value, {}))
+      await this.#settings.update(brandDefaultsSetting, () => ({}))
+  }
+
+  /** Returns the brand and the other fields of the published theme, without Souk's defaults. */
   sources(): ThemeSources {
-    const read = <Value>(setting: Setting<Value>): Value => this.#settings.read(setting).value
-    return [read(brandDefaultsSetting), read(brandSetting), read(themeDefaultsSetting), read(themeSetting)]
+    const { value: fromDirectory } = this.#settings.read(themeDefaultsSetting)
+    return [this.readBrand().value, { ...fromDirectory, ...this.#settings.read(themeSetting).value }]
   }
 
   /** Returns the unpublished changes, the theme with them, and the revision to publish or discard. */
@@ -134,19 +157,6 @@ export class ThemeService {
    */
   async discardDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
     await this.#records.write((batch) => this.#takeChanges(batch, editor, revision))
-  }
-
-  /**
-   * Stores what the `--theme` directory sets. Returns false, without a log entry, if this node has just that.
-   */
-  async setDefaults(brand: Brand, theme: ThemeFields): Promise<boolean> {
-    const [oldBrand, , oldTheme] = this.sources()
-    if (isSameJson([oldBrand, oldTheme], [brand, theme])) return false
-    await this.#records.write((batch) => {
-      this.#settings.edit(batch, brandDefaultsSetting, () => brand)
-      this.#settings.edit(batch, themeDefaultsSetting, () => theme)
-    })
-    return true
   }
 
   #published(): Theme {

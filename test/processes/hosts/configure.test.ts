@@ -1,6 +1,6 @@
 /** `souk configure` changes settings and secrets, with real nodes and sockets. */
 
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ClusterClient } from '../../../cli/client.ts'
@@ -27,13 +27,7 @@ test('configure keeps a single host private, reachable and able to start', requi
   await setSecret(`${a.files.readFile('cluster-secret')}${key}`)
   await setSecret(key)
 
-  const theme = join(directory, 'theme')
-  mkdirSync(theme)
-  writeFileSync(join(theme, 'theme.json'), '{"name": "Kiln"}')
-  await a.configure({ SOUK_THEME: theme })
-  rmSync(theme, { recursive: true })
   await a.configure({ SOUK_P2P: `127.0.42.1:${port + 5}` })
-  expect(a.files.readFile('theme/theme.json')).toContain('Kiln')
   expect(a.files.stored['SOUK_P2P_PUBLIC']).toBe(`127.0.42.1:${port + 5}`)
 })
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../../node/api.ts'
 import type { ResolvedBrand } from '../../../../node/shop/theme/schema/brand.ts'
 import {
@@ -74,9 +75,12 @@ export class Branding {
 
   /** Returns the look that the shop would have with `changes`. It does not follow later changes. */
   withChanges(changes: ThemeFields): Look {
-    const [defaults, own, ...themes] = this.#sources
+    const [brand, fields] = this.#sources
     const [ofBrand, others] = splitFields(changes)
-    const resolved = resolveTheme([defaults, { ...own, ...ofBrand }, themes[0], { ...themes[1], ...others }])
+    const resolved = resolveTheme([
+      { ...brand, ...ofBrand },
+      { ...fields, ...others },
+    ])
     const i18n = this.getI18n({ ...resolved.brand, timeZone: this.#i18n.timeZone })
     return { ...resolved, i18n, revision: () => 0 }
   }
@@ -110,8 +114,7 @@ export class Branding {
     const sources = this.#themes.sources()
     const { timeZone } = this.#quotes.settings().value
     // Changes to other settings also lead here.
-    const isBrandSame = sources.every((source, index) => source === this.#sources[index])
-    if (isBrandSame && timeZone === this.#i18n.timeZone) return
+    if (isDeepStrictEqual(sources, this.#sources) && timeZone === this.#i18n.timeZone) return
     this.#sources = sources
     ;({ brand: this.#brand, theme: this.#theme } = resolveTheme(sources))
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })

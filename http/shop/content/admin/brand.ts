@@ -2,15 +2,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import {
   brandFormSizeBytesMax,
-  resolveBrand,
+  defaultBrand,
   logoExtensions,
   logoFiles,
   type LogoField,
   logoTypes,
   type Brand,
-  type ResolvedBrand,
 } from '../../../../node/shop/theme/schema/brand.ts'
-import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { findTypeMismatch } from '../../../../node/util/image-types.ts'
@@ -26,7 +24,6 @@ import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/a
 import { findLanguage, readLanguage } from '../../../core/ui/i18n/languages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
-import { drawnLogoLimits } from '../../../core/ui/theme/logo.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 import { localeInput } from './locale-input.ts'
 
@@ -53,10 +50,8 @@ function languageNotice({ branding }: AppContext): Html | '' {
   return html`<p class="notice warning">${text}</p>`
 }
 
-/** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
-function inheritedBrand({ node }: AppContext): ResolvedBrand {
-  return resolveBrand(node.settings.read(brandDefaultsSetting).value, {})
-}
+/** The limits of the PNG that an SVG logo becomes. Its size in pixels gives 300 dpi on an invoice. */
+const drawnLogoLimits = { width: 720, height: 240, sizeBytesMax: logoFiles.logo.sizeBytesMax }
 
 const logoTexts = {
   logo: {
@@ -84,10 +79,7 @@ const logoTexts = {
   },
 }
 
-/**
- * Returns a logo's input, with how the header looks in that mode. Only a logo that was uploaded here can be
- * removed.
- */
+/** Returns a logo's input, with how the header looks in that mode. */
 function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const texts = logoTexts[name]
   const { removal } = texts
@@ -95,9 +87,9 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const label = t(texts.label)
   const hint =
     name === 'logo' && branding.brand.logo?.type === 'image/svg+xml'
-      ? t('This logo is still an SVG. If invoices or emails lack it, upload it again here.')
+      ? t('This logo is still an SVG, so invoices and emails lack it. Upload it again here.')
       : t(texts.hint, { size: sizeBytesMax / 1024 })
-  const stored = node.settings.read(brandSetting).value[name]
+  const stored = node.themes.readBrand().value[name]
   const mode = name === 'darkLogo' ? 'dark' : 'light'
   const url =
     { logo: null, darkLogo: assets.darkLogoUrl(), favicon: assets.faviconUrl() }[name] ?? assets.logoUrl()
@@ -183,13 +175,9 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
   }
 }
 
-/**
- * Converts the form to brand overrides. Values equal to the theme's are omitted, so that they follow the
- * theme.
- */
-function toOverrides(shop: AppContext, values: object): Brand {
-  const { footer = { text: '', links: [] }, ...inherited } = inheritedBrand(shop)
-  const base: { readonly [key: string]: unknown } = { ...inherited, footer, texts: {} }
+/** Converts the form to a brand. Values that are empty, or equal to the defaults, are omitted. */
+function toOverrides(values: object): Brand {
+  const base: { readonly [key: string]: unknown } = { ...defaultBrand, footer: { text: '', links: [] } }
   const own = Object.entries(values).filter(
     ([key, value]) => value !== '' && !isDeepStrictEqual(value, base[key]),
   )
@@ -207,16 +195,15 @@ export const brandPages = editPages({
   },
   noun: msg('settings'),
   load: ({ shop }) => {
-    const { value: own, revision } = shop.node.settings.read(brandSetting)
-    const value: object = resolveBrand(inheritedBrand(shop), own)
-    return { value, revision }
+    const { value, revision } = shop.node.themes.readBrand()
+    return { value: { ...defaultBrand, ...value } as object, revision }
   },
   inputs: brandInputs,
   save: (values, submit) => {
     const { shop, staff, revision } = submit
-    const stored = shop.node.settings.read(brandSetting).value
+    const stored = shop.node.themes.readBrand().value
     const { accent = '', paper = '', texts = {} } = stored
-    const edited = toOverrides(shop, { ...values, accent, paper, texts })
+    const edited = toOverrides({ ...values, accent, paper, texts })
     const brand = isLimited(staff) ? { ...pickRestricted(stored), ...edited } : edited
     return writeBrand(submit, brand, revision)
   },

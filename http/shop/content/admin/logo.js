@@ -1,6 +1,6 @@
 /**
  * Replaces a chosen SVG logo with a PNG that this browser draws, so that it keeps the colors and fonts that
- * the merchant sees. If that fails, the form sends the SVG, and the server draws or refuses it.
+ * the merchant sees. If that fails, the form sends the SVG, and the server asks for a PNG.
  */
 {
   /** @typedef {{ width: number, height: number, sizeBytesMax: number, mode: string }} Options */

@@ -5,7 +5,6 @@
 import { html } from 'hono/html'
 import { brandFormSizeBytesMax } from '../../../../node/shop/theme/schema/brand.ts'
 import { isPaymentText } from '../../../../node/shop/theme/schema/payment-texts.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { queryTextLengthMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -58,8 +57,7 @@ type Text = { readonly key: string; readonly builtIn: string; readonly own: stri
 
 /** Returns the texts that a staff member may change. */
 function listTexts({ shop, staff }: AdminVisit): Text[] {
-  const own: { readonly [key: string]: string | undefined } =
-    shop.node.settings.read(brandSetting).value.texts ?? {}
+  const own: { readonly [key: string]: string | undefined } = shop.node.themes.readBrand().value.texts ?? {}
   return Object.entries(getBuiltInMessages(shop.branding.brand.locale))
     .filter(([key]) => !isLimited(staff) || isCatalogText(key))
     .filter(([key]) => hasPermission(staff, 'system') || !isPaymentText(key))
@@ -104,7 +102,7 @@ export const textPages = editPages({
   },
   noun: msg('texts'),
   load: ({ shop }) => {
-    const { value, revision } = shop.node.settings.read(brandSetting)
+    const { value, revision } = shop.node.themes.readBrand()
     return { value: { texts: value.texts } as object, revision }
   },
   inputs: (input, visit) => {
@@ -116,7 +114,7 @@ export const textPages = editPages({
   },
   save: (values, submit) => {
     const { shop, revision } = submit
-    const { texts: stored = {}, ...brand } = shop.node.settings.read(brandSetting).value
+    const { texts: stored = {}, ...brand } = shop.node.themes.readBrand().value
     const shown = new Set(findTexts(submit).map(({ key }) => key))
     const texts = [
       ...Object.entries(stored).filter(([key]) => !shown.has(key)),

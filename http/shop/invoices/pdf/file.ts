@@ -7,7 +7,6 @@ import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
 import { defineService, type AppContext, type AppRequest } from '../../../core/context.ts'
-import { toPixelFile } from '../../../core/ui/theme/logo.ts'
 import { rasterizeLogo } from '../../images/resize.ts'
 import { toEInvoice } from '../e-invoice.ts'
 import { toSheet } from '../sheet.ts'
@@ -18,13 +17,13 @@ export const getPdfThread = defineService(() => new PdfThread())
 const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
 
 /**
- * Returns null if the logo is damaged, which it is on every node. Any other failure must not change the
- * document, so it throws.
+ * Returns null if the logo is damaged, or is an SVG file that an earlier release has stored. That is the same
+ * on every node. Any other failure must not change the document, so it throws.
  */
 async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
   const logo = await shop.node.invoices.getLogo(hash)
   try {
-    return await rasterizeLogo(await toPixelFile(logo))
+    return await rasterizeLogo(Buffer.from(logo.base64, 'base64'))
   } catch (error) {
     if (!isSoukError(error) || error.code === 'overloaded') throw error
     shop.logger.warn({ reason: error.message }, 'failed to read the logo; invoices have none')

@@ -20,7 +20,10 @@ function isLocale(name: string): boolean {
   }
 }
 
-/** The accepted logo types. SVG is safe because logos are shown only in `<img>`, where scripts do not run. */
+/**
+ * The types of a favicon, and of a stored logo. SVG is safe because these images are shown only in `<img>`,
+ * where scripts do not run.
+ */
 export const logoTypes = ['image/svg+xml', 'image/png', 'image/webp', 'image/jpeg'] as const
 /** The media type of a logo. */
 type LogoType = (typeof logoTypes)[number]
@@ -61,7 +64,7 @@ function defineBrand(object: typeof z.object) {
       .describe('The locale of texts, money and dates, such as `de-AT`'),
     accent: hexColor.describe('The color of buttons and links. Readable shades are derived from it'),
     paper: hexColor.describe('The page background in light mode'),
-    logo: logo('logo'),
+    logo: logo('logo').describe('A PNG, WebP or JPEG file. A new SVG file is refused'),
     favicon: logo('favicon').describe('The square icon of browser tabs. Without it, the shop’s initial'),
     darkLogo: logo('darkLogo').describe(
       'Replaces `logo` in dark mode, and on a dark `paper`. Without it, `logo` is shown on the color `paper`',
@@ -87,32 +90,28 @@ function defineBrand(object: typeof z.object) {
   }).partial()
 }
 
-/**
- * The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields are ignored.
- */
+/** The stored brand. Unset fields fall back to the defaults. Unknown fields are ignored. */
 export const brandSchema = defineBrand(z.object)
-/** The brand in a request body or a theme directory. Unknown fields are rejected. */
+/** The brand in a request body or a theme's archive. Unknown fields are rejected. */
 export const brandBody = defineBrand(z.strictObject as typeof z.object)
 /** Branding overrides; every field is optional. */
 export type Brand = z.output<typeof brandSchema>
 
 const { accent, paper } = presets.modern
-const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as const
+/** The brand of a new shop. */
+export const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as const
 /** A brand with the defaults applied. */
 export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
 
-/**
- * Merges the defaults, `theme` and `brand`, in rising precedence. Texts are merged per key. A dark logo
- * counts only beside a logo, and the theme's only beside the theme's logo.
- */
-export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
-  const texts = { ...theme.texts, ...brand.texts }
-  const inherited = brand.logo === undefined ? theme.darkLogo : undefined
-  const darkLogo = (brand.logo ?? theme.logo) && (brand.darkLogo ?? inherited)
-  return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts, darkLogo }
+/** Applies the defaults to a brand. A dark logo counts only beside a logo. */
+export function resolveBrand(brand: Brand): ResolvedBrand {
+  return { ...defaultBrand, ...omitUndefined(brand), darkLogo: brand.logo && brand.darkLogo }
 }
 
-/** Lists the logos that differ from those of `before`, and are not what their type says. */
+/**
+ * Lists the errors of the logos that differ from those of `before`. A file must be what its type says. Only
+ * the favicon may be an SVG file, because invoices and e-mails need the other logos as pixels.
+ */
 export function listLogoErrors(
   logos: Pick<Brand, LogoField>,
   before: Pick<Brand, LogoField> = {},
@@ -120,6 +119,8 @@ export function listLogoErrors(
   return (Object.keys(logoFiles) as LogoField[]).flatMap((path) => {
     const logo = logos[path]
     if (logo === undefined || isSameJson(logo, before[path])) return []
+    if (path !== 'favicon' && logo.type === 'image/svg+xml')
+      return [{ path, message: 'invoices and emails can’t show an SVG logo; export it as PNG' }]
     const message = findTypeMismatch(Buffer.from(logo.base64, 'base64'), logo)
     return message === null ? [] : [{ path, message }]
   })

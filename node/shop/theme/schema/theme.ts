@@ -151,18 +151,13 @@ export function applyFields(theme: Theme, changes: ThemeFields): Theme {
   return { ...theme, ...omitUndefined(changes) }
 }
 
-/** What the look of a shop is made of. The fields of staff override those of the `--theme` directory. */
-export type ThemeSources = readonly [
-  brandDefaults: Brand,
-  brand: Brand,
-  defaults: ThemeFields,
-  own: ThemeFields,
-]
+/** What staff have set: the brand, and the other fields of the theme. */
+export type ThemeSources = readonly [brand: Brand, fields: ThemeFields]
 
 /** Returns the complete brand and theme. */
-export function resolveTheme([brandDefaults, ownBrand, defaults, own]: ThemeSources) {
-  const brand = resolveBrand(brandDefaults, ownBrand)
-  return { brand, theme: [defaults, own, splitFields(brand)[0]].reduce(applyFields, defaultTheme) }
+export function resolveTheme([ownBrand, fields]: ThemeSources) {
+  const brand = resolveBrand(ownBrand)
+  return { brand, theme: [fields, splitFields(brand)[0]].reduce(applyFields, defaultTheme) }
 }
 
 /** Splits fields into those that the brand stores, and the others. */

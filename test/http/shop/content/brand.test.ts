@@ -1,7 +1,7 @@
 /** Branding changes take effect on all nodes without a restart. */
 
 import { expect, test, vi } from 'vitest'
-import { toSvg, toSvgLogo } from '../../../fixtures/logos.ts'
+import { createPngLogo, toSvg, toSvgLogo } from '../../../fixtures/logos.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -101,15 +101,13 @@ test('the form keeps its input on error, and saves only what differs from the in
   const oversized = await send({}, new File([new Uint8Array(101 * 1024)], 'a.png', { type: 'image/png' }))
   expect(oversized.status).toBe(413)
   expect(await oversized.text()).toContain('id="logo-error"')
-  const drawing = toSvg('red')
-  const misspelled = await send(
-    { locale: 'English' },
-    new File([drawing], 'a.svg', { type: 'image/svg+xml' }),
-  )
+  const { base64, type } = await createPngLogo('red')
+  const file = new File([Buffer.from(base64, 'base64')], 'a.png', { type })
+  const misspelled = await send({ locale: 'English' }, file)
   const returned = await misspelled.text()
   expect(returned).toContain('id="locale-error"')
-  expect(readFormFields(returned, 'brand-form')['logoData']).toBe(btoa(drawing))
-  const saved = await send({ footer: 'Kiln Street' }, new File([drawing], 'a.svg', { type: 'image/svg+xml' }))
+  expect(readFormFields(returned, 'brand-form')['logoData']).toBe(base64)
+  const saved = await send({ footer: 'Kiln Street' }, file)
   expect(saved.status).toBe(303)
   expect(saved.headers.get('location')).toBe('/admin/shop?saved=true')
   const { json } = await fetchFrom(app, path, { headers: asAdmin })
@@ -118,6 +116,28 @@ test('the form keeps its input on error, and saves only what differs from the in
   const served = await fetchFrom(app, logo)
   expect(served.headers.get('content-type')).toBe('image/png')
   expect((await send({ name: 'Too late' })).status).toBe(412)
+})
+
+test.for([
+  ['PUT', path, 'logo'],
+  ['PUT', path, 'darkLogo'],
+  ['PATCH', '/api/admin/theme/draft', 'logo'],
+] as const)('%s %s asks for a PNG instead of an SVG as the %s', async ([method, url, field]) => {
+  const { app } = await stockedShop()
+  const json = { logo: await createPngLogo('red'), [field]: toSvgLogo(toSvg('red')) }
+  expect((await fetchFrom(app, url, { method, headers: asAdmin, json })).json).toMatchObject({
+    status: 400,
+    errors: [{ path: field, message: expect.stringContaining('export it as PNG') }],
+  })
+})
+
+test('an SVG logo of an earlier release stays when another field changes', async () => {
+  const { app } = await stockedShop()
+  const logo = toSvgLogo(toSvg('red'))
+  await app.node.themes.writeBrand({ logo }, 0)
+  const json = { logo, name: 'Kiln' }
+  expect((await fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json })).json).toEqual(json)
+  expect((await fetchFrom(app, '/assets/logo.svg')).status).toBe(200)
 })
 
 test('an SVG favicon stays one, and is served in a sandbox', async () => {
@@ -135,7 +155,7 @@ test('the form chooses a language and a country, and keeps a locale that its lis
   const save = async (typed: object): Promise<string> => {
     const shown = readFormFields((await clerk.get('/admin/shop')).text, 'brand-form')
     expect((await clerk.post('/admin/shop', { ...shown, ...typed })).status).toBe(303)
-    return app.node.themes.sources()[1].locale ?? ''
+    return app.node.themes.readBrand().value.locale ?? ''
   }
   expect([await save({ locale: 'de', localeRegion: 'AT' }), await save({})]).toEqual(['de-AT', 'de-AT'])
   await save({ locale: 'zh-Hant', localeRegion: 'TW' })

@@ -28,10 +28,20 @@ async function switchMailOn({ node }: TestNode, cluster: SimulatedCluster, unver
   await expect.poll(() => node.mail.isConfigured()).toBe(true)
 }
 
+test('an invoice with an SVG logo of an earlier release is rendered without the logo', async () => {
+  const { app } = await stockedShop()
+  await configure(app)
+  await setBrand(app, { logo: toSvgLogo(toSvg('red')) })
+  await buyLamps(app)
+  const pdf = (await download(app, staffPath)).toString('latin1')
+  expect(pdf).toMatch(/^%PDF/)
+  expect(pdf).not.toContain('/Subtype /Image')
+})
+
 test('a PDF has the same bytes on every node and for everybody, whatever changes later', async () => {
   const { app, apps } = await stockedShop({ nodes: 2 })
   await configure(app)
-  await setBrand(app, { locale: 'de-DE', logo: toSvgLogo(toSvg('', '<text y="20">Kiln</text>')) })
+  await setBrand(app, { locale: 'de-DE', logo: await createLogo('red') })
   const { id, token } = await buyLamps(app)
   const first = await download(app, staffPath)
   expect(first.toString('latin1')).toMatch(/\/Subtype \/Image[^]*\/FontFile2/)

@@ -5,7 +5,7 @@ import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import type { Brand } from '../../../../node/shop/theme/schema/brand.ts'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { configure, shippingRate } from '../../../fixtures/checkout.ts'
-import { toSvg, toSvgLogo } from '../../../fixtures/logos.ts'
+import { toSvg } from '../../../fixtures/logos.ts'
 import { fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { publishTheme } from '../theme/client.ts'
 import { contact, mailingShop, order, readMails } from './mailbox.ts'
@@ -72,11 +72,8 @@ test('the logo is attached as an opaque PNG, and the name replaces one that canâ
   expect(mail?.html.match(/ src="[^"]*"|url\(/g)).toEqual([` src="cid:${logo?.cid}"`])
   expect(await sharp(logo?.content).metadata()).toMatchObject({ format: 'png', hasAlpha: false })
 
-  await setBrand(app, { logo: toSvgLogo(toSvg('red')) })
-  expect(await readMails(app)).toMatchObject([{ attachments: [{ contentType: 'image/png' }] }])
-
   for (const type of ['image/svg+xml', 'image/png'] as const) {
-    await setBrand(app, { logo: { type, base64: btoa('<svg xmlns="http://www.w3.org/2000/svg"/>') } })
+    await setBrand(app, { logo: { type, base64: btoa(toSvg('red')) } })
     expect(await readMails(app)).toMatchObject([
       { attachments: [], html: expect.not.stringContaining('<img') },
     ])

@@ -3,7 +3,7 @@
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { expect, test } from 'vitest'
 import { findImageNames } from '../../../../node/util/image.ts'
-import { toSvg, toSvgLogo } from '../../../fixtures/logos.ts'
+import { createPngLogo, toSvg } from '../../../fixtures/logos.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { font, page, publishTheme, read, themedShop } from './client.ts'
 
@@ -26,7 +26,7 @@ function zip(files: { [path: string]: string }): Uint8Array {
 
 test('another shop imports an export, with its images and fonts, into its draft', async () => {
   const source = await themedShop()
-  const logo = toSvgLogo(toSvg('red'))
+  const logo = await createPngLogo('red')
   await publishTheme(source, {
     fonts: [font],
     css: 'a{}',
@@ -52,6 +52,37 @@ test('another shop imports an export, with its images and fonts, into its draft'
   const [image] = findImageNames(ours)
   expect(JSON.parse(ours)).toEqual(JSON.parse(theirs.replaceAll(findImageNames(theirs)[0]!, image!)))
   expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)
+})
+
+test('the files of a theme directory are imported, except for an SVG logo', async () => {
+  const { app } = await startShop()
+  const files = {
+    'theme/theme.json': '{"corners": "square"}',
+    'theme/texts.json': '{"frame.cart": "Bag"}',
+    'theme/theme.css': '@font-face{src:url("own.woff2")}',
+    'theme/own.woff2': 'wOF2 own',
+    'theme/logo.svg': toSvg('red'),
+    'theme/favicon.svg': toSvg('red'),
+  }
+  const { json } = await importArchive(app, zip(files))
+  expect(json['changes']?.toSorted()).toEqual(['corners', 'css', 'favicon', 'fonts', 'texts'])
+  expect(json['warnings']).toEqual([expect.stringContaining('logo.svg is not imported')])
+  await publishTheme(app)
+  const [, fontName] = /url\((.+)\)/.exec((await fetchFrom(app, '/assets/theme.css')).text) ?? []
+  expect((await fetchFrom(app, `/assets/${fontName}`)).text).toBe('wOF2 own')
+})
+
+test.for([
+  [{ 'theme.json': '{' }, 'theme.json is not JSON'],
+  [{ 'theme.json': '{"accent": "red"}' }, 'accent'],
+  [{ 'texts.json': '{"frame.cart": "{"}' }, 'texts.frame.cart'],
+  [{ 'theme.json': '{"corner": "square"}' }, 'corner'],
+  [{ 'own.woff2': 'OTTO' }, 'own.woff2 is not a WOFF2 font'],
+  [{ 'logo.jpg': '', 'logo.png': '' }, 'there are two logos'],
+] as const)('an import names its invalid file: %o', async ([files, message]) => {
+  const { app } = await startShop()
+  const { json } = await importArchive(app, zip({ 'theme.css': '', ...files }))
+  expect(json).toMatchObject({ status: 400, detail: expect.stringContaining(message) })
 })
 
 test('an import reads a compressed folder, names what it omits, and refuses what is no theme', async () => {

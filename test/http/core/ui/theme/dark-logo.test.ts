@@ -1,23 +1,12 @@
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { readTheme } from '../../../../../http/core/ui/theme/directory.ts'
-import { resolveBrand } from '../../../../../node/shop/theme/schema/brand.ts'
-import { toSvg, toSvgLogo } from '../../../../fixtures/logos.ts'
+import { createPngLogo, toSvg } from '../../../../fixtures/logos.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
 import { AdminClient } from '../../../admin-client.ts'
 import { publishTheme } from '../../../shop/theme/client.ts'
 
-async function toLogo(background: string) {
-  const png = await sharp({ create: { width: 2, height: 1, channels: 3, background } })
-    .png()
-    .toBuffer()
-  return { type: 'image/png', base64: png.toString('base64') } as const
-}
-const logo = await toLogo('black')
-const darkLogo = await toLogo('white')
+const logo = await createPngLogo('black')
+const darkLogo = await createPngLogo('white')
 const put = (app: TestNode, json: object) =>
   fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json })
 
@@ -55,7 +44,9 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
   await publishTheme(app, { darkMode: true })
   expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
   expect(await submit('darkLogo', new File([toSvg('white')], 'a.gif', { type: 'image/gif' }))).toBe(400)
-  expect(await submit('darkLogo', new File([toSvg('white')], 'a.svg', { type: 'image/svg+xml' }))).toBe(303)
+  expect(
+    await submit('darkLogo', new File([Buffer.from(darkLogo.base64, 'base64')], 'a.png', darkLogo)),
+  ).toBe(303)
   await submit('name', 'Kiln')
   expect(await readDarkMode(app)).toEqual(['ffffff', undefined])
   await submit('noDarkLogo', 'true')
@@ -67,17 +58,4 @@ test('a shop with a dark background always shows the dark logo', async () => {
   await put(app, { logo, darkLogo, paper: '#111113' })
   const url = /class="brand"[^]*? src="([^"]+)"/.exec((await fetchFrom(app, '/')).text)?.[1]
   expect(await readColor(app, url!)).toBe('ffffff')
-})
-
-test('a theme’s dark logo goes only with the theme’s logo', () => {
-  using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-theme-'))
-  writeFileSync(join(directory.path, 'logo-dark.svg'), toSvg('white'))
-  expect(() => readTheme(directory.path)).toThrow('needs a logo for light mode')
-  writeFileSync(join(directory.path, 'logo.svg'), toSvg('black'))
-  const { brand: theme } = readTheme(directory.path)
-  expect(resolveBrand(theme, {})).toMatchObject({
-    logo: toSvgLogo(toSvg('black')),
-    darkLogo: toSvgLogo(toSvg('white')),
-  })
-  expect(resolveBrand(theme, { logo: darkLogo }).darkLogo).toBeUndefined()
 })

@@ -1,9 +1,10 @@
-import type { Combined } from './core/module.ts'
+import type { Combined, Module } from './core/module.ts'
 import type { ClusterNode } from './core/node.ts'
-import { application } from './modules.ts'
+import { essentialModules, type EssentialModules } from './modules.ts'
 import type { FeedEvent } from './shop/events/event.ts'
 import type { ShopTimeline } from './shop/events/timeline.ts'
 import type { ClusterTime } from './util/clock.ts'
+import { assert } from './util/errors.ts'
 import type { NodeName, UserId } from './util/ids.ts'
 import { trackValue } from './util/read-set.ts'
 
@@ -17,23 +18,32 @@ export type { People } from './shop/staff/people.ts'
 export type { Person } from './shop/staff/person.ts'
 
 /**
- * What `http/` may call: the services of all modules, and a few values from the core. Expected errors are
- * SoukErrors.
+ * What `http/` may call: the services of the essential modules, and a few values from the core. An optional
+ * feature gets its own services from `servicesOf`. Expected errors are SoukErrors.
  */
 export type NodeApi = ReturnType<typeof createApi>
 
-/** A type of event that a module declares. */
-export type EventType = keyof Combined<typeof application.modules, 'eventTypes'>
-/** The types of events that the shop publishes to integrations. */
-export const eventTypes = [...new Set(application.events.flatMap(({ types }) => types))] as EventType[]
-/** An event of the feed, with the fields that the modules load for its type. */
-export type ShopEvent = FeedEvent & Combined<typeof application.modules, 'eventFields'>
+/** The types of events that the essential modules publish to integrations. */
+export const essentialEventTypes = essentialModules.flatMap(({ events }) => events?.types ?? [])
+
+/** An event of the feed, with the fields that the essential modules and `Optional` load for its type. */
+export type ShopEvent<Optional extends Module = never> = FeedEvent &
+  Combined<[...EssentialModules, Optional], 'eventFields'>
 
 /** Creates the API of a node. */
-export function createApi({ parts, services }: ClusterNode<typeof application.modules>) {
+export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
   const { nodeConfig, stores } = parts
   return {
     ...services,
+    /**
+     * Returns the services of an optional module, as in `node.servicesOf(giftsModule).gifts`.
+     *
+     * @throws InvariantError if this node's application lacks the module.
+     */
+    servicesOf: <Optional extends Module>(module: Optional) => {
+      assert(stores.shop.application.modules.includes(module), `the node has the module ${module.name}`)
+      return services as Combined<[Optional], 'services'>
+    },
     metrics: parts.metrics,
     troubles: parts.troubles,
     /** Hashes passwords, within the same limits as those of accounts. */

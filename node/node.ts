@@ -1,22 +1,28 @@
 import { createApi, type NodeApi } from './api.ts'
+import type { Application } from './core/application.ts'
 import type { Combined } from './core/module.ts'
 import { ClusterNode } from './core/node.ts'
 import type { CoreOptions } from './core/options.ts'
-import { application } from './modules.ts'
+import type { EssentialModules, ShopModules } from './modules.ts'
 import { guardOutput } from './output.ts'
 
-type Modules = typeof application.modules
-
-/** The configuration and the ports of the core and of all modules. */
-export type NodeOptions = CoreOptions & Combined<Modules, 'ports'>
+/** The configuration and the ports of the core and of `Modules`. */
+export type NodeOptions<Modules extends ShopModules = EssentialModules> = CoreOptions &
+  Combined<EssentialModules, 'ports'> &
+  Combined<Modules, 'ports'>
 
 /** A node that runs the shop, without its HTTP server. */
-export class SoukNode extends ClusterNode<Modules> {
+export class SoukNode<Modules extends ShopModules = ShopModules> extends ClusterNode<EssentialModules> {
   /** What the HTTP layer may call. */
   readonly api: NodeApi
 
-  constructor(options: NodeOptions) {
-    super(application, { ...options, ...guardOutput(options, () => this.parts.fence) })
+  /** `application` comes from `defineShop`, and must be the one with which `options.stores` were opened. */
+  constructor(application: Application<Modules>, options: NodeOptions<Modules>) {
+    // The optional modules run too, but the types of `parts` and `api` leave them out.
+    super(application as Application as Application<EssentialModules>, {
+      ...options,
+      ...guardOutput(options, () => this.parts.fence),
+    })
     this.api = createApi(this)
   }
 }

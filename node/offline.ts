@@ -7,7 +7,7 @@ import { probe } from './core/network/probe.ts'
 import { createIdentity } from './core/network/transport.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { loadCode } from './lifecycle/code.ts'
-import { application } from './modules.ts'
+import { application } from './lifecycle/modules.ts'
 import { compareWithBackup, tryOpenBucket, type BackupSource } from './process/backup/backup-target.ts'
 import type { GatewayFlags } from './process/flags/gateway-flags.ts'
 import { createGatewayPorts, readGatewaySecrets } from './process/payment-gateways/ports.ts'
@@ -61,7 +61,14 @@ export function readCurrency(dataDirectory: string): string {
 
 /** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
 export function createRestorePorts() {
-  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true, isListening }
+  return {
+    application,
+    random: systemRandom(),
+    nowMs: Date.now(),
+    identity: createIdentity(),
+    isCopy: true,
+    isListening,
+  }
 }
 
 export { readReloadableConfig } from './lifecycle/config-files.ts'

@@ -1,10 +1,11 @@
 /** The code that writes the large shop. An older tree can open only files that its own code wrote. */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runCommand } from '../../node/core/state/apply.ts'
 import { openStores } from '../../node/core/state/databases.ts'
-import { application } from '../../node/modules.ts'
+import { application } from '../../node/lifecycle/modules.ts'
 import { initialCheckoutSettings } from '../../node/shop/quotes/checkout-settings.ts'
 
 /** The code of this tree. */
@@ -17,13 +18,17 @@ const files = [
   'core/log/commands.ts',
   'core/state/apply.ts',
   'core/state/databases.ts',
-  'modules.ts',
   'shop/quotes/checkout-settings.ts',
 ]
 
 /** Loads the code of the tree in `root`. */
 export async function loadRelease(root: string): Promise<Release> {
-  const modules = await Promise.all(files.map((file) => import(pathToFileURL(join(root, 'node', file)).href)))
+  // The fixed base has its application in `node/modules.ts`.
+  const list = ['node/lifecycle/modules.ts', 'node/modules.ts']
+    .map((path) => join(root, path))
+    .find(existsSync)!
+  const paths = [list, ...files.map((file) => join(root, 'node', file))]
+  const modules = await Promise.all(paths.map((path) => import(pathToFileURL(path).href)))
   const code = Object.assign({}, ...modules)
   if ('runCommand' in code) return code as Release
   // The log of the fixed base carries whole commands, each with a format version.

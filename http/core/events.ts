@@ -1,17 +1,17 @@
 /** The JSON of events, as the feed and webhooks deliver it. Each feature supplies the `data` of its own. */
 
 import { z } from '@hono/zod-openapi'
-import { type EventType, type ShopEvent, eventTypes } from '../../node/api.ts'
+import { type ShopEvent, essentialEventTypes } from '../../node/api.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 
-type SubjectOf<Type> = Type extends `${infer Subject}.${string}` ? Subject : never
-
-/** The `data` of all events about one kind of subject. */
-export type EventFormat = {
+/** The `data` of all events about one kind of subject. An optional feature names its own `Event`. */
+export type EventFormat<Event = ShopEvent> = {
   /** The first part of their types: `order` for `order.placed`. */
-  readonly subject: SubjectOf<EventType>
+  readonly subject: string
+  /** The types of these events, if an optional module appends them. */
+  readonly types?: readonly string[]
   /**
    * The schemas of the fields that `serialize` returns. They are optional, because all events share one
    * schema.
@@ -22,20 +22,22 @@ export type EventFormat = {
    * that `isReadOnly` may get no link that changes anything.
    */
   readonly serialize: (
-    event: ShopEvent,
+    event: Event,
     currency: Currency,
     links: PasswordLinks | null,
     isReadOnly?: boolean,
   ) => object
 }
 
-/** Returns the schema and the serializer of all events. */
+/** Returns the types, the schema and the serializer of all events. */
 export function combineEventFormats(formats: readonly EventFormat[]) {
   const findFormat = (type: string) => formats.find(({ subject }) => type.startsWith(`${subject}.`))
+  const types = [...new Set([...essentialEventTypes, ...formats.flatMap((format) => format.types ?? [])])]
   return {
+    types,
     schema: responseObject('ShopEvent', {
       id: z.string().describe('Unique. Pass it as `after` to resume after this event'),
-      type: z.string().describe(`One of ${eventTypes.join(', ')}. Later releases may add others`),
+      type: z.string().describe(`One of ${types.join(', ')}. Later releases may add others`),
       timestamp: z.iso.datetime(),
       data: z.object(Object.fromEntries(formats.flatMap(({ fields }) => Object.entries(fields)))),
     }),

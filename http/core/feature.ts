@@ -109,6 +109,9 @@ function joinParts(features: readonly Feature[]) {
     if (permission !== undefined && cost === 'free')
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
   }
+  const events = combineEventFormats(formats)
+  for (const { on } of mails)
+    assert(events.types.includes(on), `there is an event ${on}, which has an e-mail`)
   const listMailed = (audience: MailRule['to']) =>
     mails.filter(({ to }) => to === audience).map(({ on }) => on)
   return {
@@ -117,7 +120,7 @@ function joinParts(features: readonly Feature[]) {
     menu: buildMenu(items, routes),
     assets,
     fills: combineFills(features.flatMap(({ fills = [] }) => fills)),
-    events: combineEventFormats(formats),
+    events,
     mails,
     mailedEvents: { customer: listMailed('customer'), merchant: listMailed('merchant') },
     problemFields: Object.fromEntries(problemFields),

@@ -13,7 +13,7 @@ import type { CoreRows } from './state/rows.ts'
 export { command } from './log/commands.ts'
 export { collectEffects, effect, failed, staleRevision, succeeded } from './log/outcome.ts'
 export { query } from './log/reads.ts'
-export type { Combined, Database, Events, StoredEvent } from './state/definition.ts'
+export type { Combined, Database, Events, PersonalData, StoredEvent } from './state/definition.ts'
 
 /**
  * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has
@@ -25,9 +25,7 @@ export type Services = { readonly [name: string]: object }
 /**
  * The types of a module's rows, services, ports and events, from which the type of the whole node is built.
  */
-type ModuleTypes = Readonly<
-  Record<'rows' | 'localRows' | 'services' | 'ports' | 'eventTypes' | 'eventFields', unknown>
->
+type ModuleTypes = Readonly<Record<'rows' | 'localRows' | 'services' | 'ports' | 'eventFields', unknown>>
 
 type ModuleDefinition<
   Needs extends readonly Module[],
@@ -35,7 +33,6 @@ type ModuleDefinition<
   LocalRows,
   OwnServices,
   Ports,
-  EventType extends string = string,
   Payload = z.ZodRawShape,
 > = ModuleState<Needs, Rows, LocalRows> & {
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
@@ -73,7 +70,7 @@ type ModuleDefinition<
    * The events that the module's commands append. The core only collects them, for the module that serves
    * them.
    */
-  readonly events?: Events<CoreRows & Combined<Needs, 'rows'> & Rows, EventType, Payload>
+  readonly events?: Events<CoreRows & Combined<Needs, 'rows'> & Rows, Payload>
 
   /**
    * Creates the module's services. They become properties of the node's API.
@@ -119,10 +116,9 @@ export function defineModule<
   OwnServices extends Services = Services,
   Ports = object,
   Commands extends AnyCommand = never,
-  const EventType extends string = never,
   Payload extends z.ZodRawShape = Record<never, never>,
 >(
-  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports, EventType, Payload> & {
+  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports, Payload> & {
     readonly commands?: readonly Commands[]
   },
 ): Checked<
@@ -133,7 +129,6 @@ export function defineModule<
     localRows: Combined<Needs, 'localRows'> & LocalRows
     services: OwnServices
     ports: Ports
-    eventTypes: Record<EventType, true>
     eventFields: { [Name in keyof Payload]?: z.output<Payload[Name]> }
   }
 > {

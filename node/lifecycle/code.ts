@@ -22,7 +22,7 @@ export async function loadCode(flags: GatewayFlags, files: readonly string[]): P
   if (flags.stripeKeyFile !== null) await loadStripeSdk()
   const builtIn = listBuiltInGateways(flags)
   const extensions = await loadExtensions<InstalledExtension>(files, async (load, earlier) => {
-    const extension = await installExtension(load, earlier, featureParts.routes)
+    const extension = await installExtension(load, earlier, featureParts)
     checkExtensionGateways(extension, builtIn)
     return extension
   })

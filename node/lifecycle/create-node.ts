@@ -22,6 +22,7 @@ import { CacheDirectory } from '../process/storage/cache-directory.ts'
 import { ImageDirectory, getImageDirectory } from '../process/storage/image-directory.ts'
 import type { ProcessContext } from './context.ts'
 import { featureParts } from './features.ts'
+import { application } from './modules.ts'
 import { fail } from './stop.ts'
 
 function createPeerTransport(context: ProcessContext, stores: ShopStores, getNode: () => SoukNode) {
@@ -53,7 +54,7 @@ export function createNode(
   const { flags, reloadable, keyring, logger, clock, random, dns, gateways } = context
   const toPrivate = flags.webhooksToPrivateAddresses
   const serviceClocks = new ServiceClocks(clock)
-  const node: SoukNode = new SoukNode({
+  const node: SoukNode = new SoukNode(application, {
     nodeConfig: context.ownAddress.nodeConfig,
     release: context.version,
     machineId: context.machineId,

@@ -3,7 +3,7 @@
 import { createIdentity } from '../core/network/transport.ts'
 import { checkpointThreadFailed } from '../core/sqlite/checkpoints.ts'
 import { openStores } from '../core/state/databases.ts'
-import { application, type ShopStores } from '../modules.ts'
+import type { ShopStores } from '../modules.ts'
 import { UsageError } from '../process/flags/command-line.ts'
 import type { NodeFlags } from '../process/flags/flags.ts'
 import { StorageGuard } from '../process/storage/storage-guard.ts'
@@ -11,6 +11,7 @@ import { checkCurrencyFlag } from '../util/currencies.ts'
 import { createIncarnationId } from '../util/ids.ts'
 import { ThrottledLog } from '../util/throttled-log.ts'
 import type { ProcessContext } from './context.ts'
+import { application } from './modules.ts'
 import { fail } from './stop.ts'
 
 /** Throws `UsageError` if the flags contradict the data directory. */

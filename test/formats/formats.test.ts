@@ -26,7 +26,7 @@ import { wireErrorSchema, relayFrameSchema } from '../../node/core/network/frame
 import { fencingRecordSchema, helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { entryDataSchema } from '../../node/core/state/entry.ts'
-import { application } from '../../node/modules.ts'
+import { application } from '../../node/lifecycle/modules.ts'
 import { cartListItemSchema } from '../../node/ops/backup/bucket/cart-chunks.ts'
 import {
   createKey,

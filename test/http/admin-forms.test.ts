@@ -1,7 +1,7 @@
 /** Admin forms drop neither what the API stored nor what staff typed. */
 
 import { expect, test } from 'vitest'
-import { eventTypes } from '../../node/api.ts'
+import { application } from '../../node/lifecycle/modules.ts'
 import { asAdmin, fetchFrom, startShop } from '../fixtures/shop.ts'
 import { AdminClient, readFormFields } from './admin-client.ts'
 
@@ -18,7 +18,9 @@ async function store(path: string, json: object) {
 }
 
 test('a webhook keeps every event type and subject', async () => {
-  const events = new Set(eventTypes.flatMap((type) => [type, type.split('.')[0]]))
+  const events = new Set(
+    application.events.flatMap(({ types }) => types).flatMap((type) => [type, type.split('.')[0]]),
+  )
   const { app, save } = await store('/admin/webhooks/all', {
     url: 'https://example.com/',
     events: [...events],

@@ -1,7 +1,7 @@
 /** Runs an extension's `setup`, checks what it declares, and returns that as a feature. */
 
 import { z } from 'zod'
-import { eventTypes, type ShopEvent } from '../../../node/api.ts'
+import type { ShopEvent } from '../../../node/api.ts'
 import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from '../../../node/extension.ts'
 import {
   extensionNamePattern,
@@ -85,10 +85,12 @@ class Declarations {
   readonly #scope: Scope
   /** Who has each first segment of a path. */
   readonly #owners: ReadonlyMap<string, string>
+  readonly #eventTypes: readonly string[]
 
-  constructor(scope: Scope, owners: ReadonlyMap<string, string>) {
+  constructor(scope: Scope, owners: ReadonlyMap<string, string>, eventTypes: readonly string[]) {
     this.#scope = scope
     this.#owners = owners
+    this.#eventTypes = eventTypes
   }
 
   /** Returns the argument of `setup`. */
@@ -134,8 +136,8 @@ class Declarations {
       },
       fill: (slots) => void this.fills.push(...toFills(scope, slots)),
       on: (type, handle) => {
-        if (!eventTypes.some((known) => matchesTypeFilter([type], known)))
-          throw new Error(`there is no event ${type}; there are ${eventTypes.join(', ')}`)
+        if (!this.#eventTypes.some((known) => matchesTypeFilter([type], known)))
+          throw new Error(`there is no event ${type}; there are ${this.#eventTypes.join(', ')}`)
         parse(`on ${type}`, functionSchema, handle)
         this.handlers.push({ type, handle })
       },
@@ -192,13 +194,13 @@ function checkExport(exported: unknown, earlier: readonly InstalledExtension[]):
 }
 
 /**
- * Imports an extension with `load`, and runs its `setup`. `ownRoutes` are those of Souk.
+ * Imports an extension with `load`, and runs its `setup`. `own` has the routes and events of Souk itself.
  * @throws Error if it fails, if a declaration is invalid, or if it collides with Souk or an earlier one.
  */
 export async function installExtension(
   load: () => Promise<Module>,
   earlier: readonly InstalledExtension[],
-  ownRoutes: Feature['routes'],
+  own: { readonly routes: Feature['routes']; readonly events: AppContext['events'] },
 ): Promise<InstalledExtension> {
   const scope: Scope = { name: '', url: '' }
   const { exported, url, hash } = await runInScope(scope, load)
@@ -209,9 +211,9 @@ export async function installExtension(
     routes.map(({ path }) => [toFirstSegment(path), owner] as const)
   const owners = new Map([
     ...earlier.flatMap((other) => listSegments(other.feature.routes, `the extension ${other.name}`)),
-    ...listSegments(ownRoutes, 'Souk'),
+    ...listSegments(own.routes, 'Souk'),
   ])
-  const declared = new Declarations(scope, owners)
+  const declared = new Declarations(scope, owners, own.events.types)
   await runInScope(scope, () => extension.setup?.(declared.toSouk()))
   declared.isClosed = true
   const { routes, menu, fills, assets, lists, handlers } = declared

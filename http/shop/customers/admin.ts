@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { examinedOrdersMax, type Customer } from '../../../node/shop/customers/customer.ts'
+import { customersModule } from '../../../node/shop/customers/module.ts'
 import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
@@ -58,7 +59,9 @@ function customerCells(shop: AppContext, customer: Customer): (Html | string)[] 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const query = checkQuery(nonEmptyQuery(context), customersQuery)
   const { q } = query
-  const { items, next, isIndexing } = await shop.node.customers.list(omitUndefined(query))
+  const { items, next, isIndexing } = await shop.node
+    .servicesOf(customersModule)
+    .customers.list(omitUndefined(query))
   const title = t('Customers')
   const search = searchInput(q, { placeholder: t('Name, email or address'), lengthMax: queryTextLengthMax })
   const none =
@@ -103,7 +106,7 @@ function figuresHtml(shop: AppContext, customer: Customer): Html {
 
 async function customerView(visit: AdminVisit): Promise<View> {
   const { shop, context, staff } = visit
-  const customer = await shop.node.customers.get(context.req.param('id') ?? '')
+  const customer = await shop.node.servicesOf(customersModule).customers.get(context.req.param('id') ?? '')
   const { id, email, name, notes } = customer
   const page = await shop.node.orders.list({
     email,
@@ -155,7 +158,9 @@ export const foundCustomers = searchResults.fill({
   position: 20,
   permission: 'customers:read',
   async render({ shop }, q) {
-    const { items, next } = await shop.node.customers.list({ q, limit: resultsShownMax })
+    const { items, next } = await shop.node
+      .servicesOf(customersModule)
+      .customers.list({ q, limit: resultsShownMax })
     const rows = items.map((customer) => customerCells(shop, customer))
     const more = next === null ? null : t('View all customers')
     return [resultsSection(t('Customers'), rows, resultsHref(listPath, q, { items, next }), more)]

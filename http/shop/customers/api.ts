@@ -1,5 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { examinedOrdersMax, type Customer } from '../../../node/shop/customers/customer.ts'
+import { customersModule } from '../../../node/shop/customers/module.ts'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import { subscriberSchema } from '../../../node/shop/subscribers/subscriber.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { addressSchema } from '../../../node/util/postal-address.ts'
@@ -103,7 +105,7 @@ export const customerRoutes = [
     responses: { 200: createListSchema(customerResponse) },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) => {
-      const { items, next } = await shop.node.customers.list(omitUndefined(query))
+      const { items, next } = await shop.node.servicesOf(customersModule).customers.list(omitUndefined(query))
       return { items: items.map((customer) => serializeCustomer(shop, customer)), next }
     },
   }),
@@ -112,8 +114,10 @@ export const customerRoutes = [
     responses: { 200: customerResponse },
     problems: ['not-found', 'no-primary', 'overloaded'],
     handler: async ({ shop, context }) => {
-      const customer = await shop.node.customers.get(context.req.param('id') ?? '')
-      const subscriber = await shop.node.subscribers.find(customer.email)
+      const customer = await shop.node
+        .servicesOf(customersModule)
+        .customers.get(context.req.param('id') ?? '')
+      const subscriber = await shop.node.servicesOf(subscribersModule).subscribers.find(customer.email)
       const records = await readRecords(shop, customer.email)
       return {
         ...serializeCustomer(shop, customer),

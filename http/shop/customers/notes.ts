@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { noteLengthMax, type Note } from '../../../node/shop/customers/customer.ts'
+import { customersModule } from '../../../node/shop/customers/module.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
 import type { AppRequest } from '../../core/context.ts'
@@ -93,7 +94,7 @@ async function add(
   text: string,
   key: string | undefined,
 ): Promise<number> {
-  const { customers } = shop.node
+  const { customers } = shop.node.servicesOf(customersModule)
   const subject =
     kind === 'orders' ? pathOrder(context) : (await customers.get(context.req.param('id') ?? '')).id
   const note = { subject, isAboutCustomer: kind === 'customers', text, by: staff.name, authorId: staff.id }
@@ -103,7 +104,9 @@ async function add(
 async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
   const id = context.req.param('note') ?? ''
   if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
-  await shop.node.customers.deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
+  await shop.node
+    .servicesOf(customersModule)
+    .customers.deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
 }
 
 function createRoutes(kind: Kind) {
@@ -146,7 +149,9 @@ export const noteRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop: { node }, context }) => {
       const { order } = await node.orders.get(pathOrder(context))
-      return { items: (await node.customers.listNotes(order.id)).map(serializeNote) }
+      return {
+        items: (await node.servicesOf(customersModule).customers.listNotes(order.id)).map(serializeNote),
+      }
     },
   }),
   ...createRoutes('orders'),
@@ -157,5 +162,14 @@ export const noteRoutes = [
 export const orderNotes = orderCustomerCards.fill({
   permission: 'orders:read',
   render: async (visit, { order, stale }) =>
-    stale ? '' : [notesCard(visit, 'orders', order.id, await visit.shop.node.customers.listNotes(order.id))],
+    stale
+      ? ''
+      : [
+          notesCard(
+            visit,
+            'orders',
+            order.id,
+            await visit.shop.node.servicesOf(customersModule).customers.listNotes(order.id),
+          ),
+        ],
 })

@@ -6,6 +6,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
+import { customersModule } from '../../../node/shop/customers/module.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { isGuest, type UserId } from '../../../node/util/ids.ts'
@@ -40,13 +41,15 @@ async function requestLink({ shop, context, user }: UserRequest): Promise<void> 
   if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no email address')
   const address = shop.clientIps.of(context)
   shop.attempts.count('passwordLinksPerHour', address)
-  await shop.node.customers.requestVerification(user, computeClientId(shop.signer, address))
+  await shop.node
+    .servicesOf(customersModule)
+    .customers.requestVerification(user, computeClientId(shop.signer, address))
 }
 
 async function verify({ shop, user }: UserRequest, token: string): Promise<void> {
   const since = readToken(shop, user, token)
   if (since === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
-  await shop.node.customers.verifyEmail(user, since)
+  await shop.node.servicesOf(customersModule).customers.verifyEmail(user, since)
 }
 
 /** Renders the offer to verify an account's address, unless it is verified or the shop sends no e-mail. */

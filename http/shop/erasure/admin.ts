@@ -53,14 +53,15 @@ function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
 }
 
 function reportHtml(report: ErasureReport): Html {
-  const { account, closedOrders, openOrders, pending, invoices, withdrawals } = report
+  const { account, closedOrders, openOrders, pending, invoices } = report
+  const { withdrawals, subscribers } = report.rowsByModule
   const facts = descriptionList({
     [t('Account')]: account === null ? t('account|none') : t('yes'),
     [t('Closed orders')]: closedOrders,
     [t('Open orders')]: openOrders,
     [t('Invoices')]: invoices,
-    [t('Withdrawals')]: withdrawals,
-    [t('Mailing list')]: report.isSubscriber ? t('yes') : t('no'),
+    ...(withdrawals !== undefined && { [t('Withdrawals')]: withdrawals }),
+    ...(subscribers !== undefined && { [t('Mailing list')]: subscribers > 0 ? t('yes') : t('no') }),
     ...(report.records > 0 && { [t('Records of extensions')]: report.records }),
   })
   const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
@@ -87,8 +88,8 @@ async function readEmail({ context }: AdminVisit): Promise<string> {
 async function preview(visit: AdminVisit): Promise<View> {
   const email = await readEmail(visit)
   const report = await visit.shop.node.erasures.preview(email)
-  const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals
-  if (report.account === null && count === 0 && report.records === 0 && !report.isSubscriber)
+  const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.records
+  if (report.account === null && count === 0 && !Object.values(report.rowsByModule).some(Boolean))
     return searchView(notice(t('No account or orders found for {email}.', { email })))
   const warning = t(
     'This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.',

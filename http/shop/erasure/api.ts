@@ -1,7 +1,7 @@
 /** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
 
 import { z } from '@hono/zod-openapi'
-import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
+import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { erasureBody, erasePerson } from './actions.ts'
@@ -26,6 +26,12 @@ const erasureReportSchema = responseObject('Erasure', {
     .describe('The last day on which one of them keeps the name and address. Null if none does'),
 })
 
+/** The fields of the optional modules are part of the API, so a shop without those modules returns them too. */
+function serializeReport({ rowsByModule, ...report }: ErasureReport) {
+  const { withdrawals = 0, subscribers = 0 } = rowsByModule
+  return { ...report, withdrawals, isSubscriber: subscribers > 0 }
+}
+
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes = [
   administrator('customers:erase').post('/api/admin/erasures/preview', {
@@ -33,12 +39,12 @@ export const erasureRoutes = [
     body: erasureBody,
     responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary'],
-    handler: ({ shop, body }) => shop.node.erasures.preview(body.email),
+    handler: async ({ shop, body }) => serializeReport(await shop.node.erasures.preview(body.email)),
   }),
   administrator('customers:erase').post('/api/admin/erasures', {
     summary: 'Erase the account and the personal data in all orders for an email. Idempotent',
     body: erasureBody,
     responses: { 200: erasureReportSchema },
-    handler: ({ shop, staff, body }) => erasePerson(shop, staff, body.email),
+    handler: async ({ shop, staff, body }) => serializeReport(await erasePerson(shop, staff, body.email)),
   }),
 ]

@@ -11,7 +11,7 @@ import { check } from '../../core/routes/input.ts'
 import { createLimitSchema } from '../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../core/routes/streams.ts'
 import { createTimeSlice } from '../../core/server/time-slice.ts'
-import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './schemas.ts'
+import { parseFeedCursor, feedCursorSchema, checkEventFilters } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
 const eventsPageMax = 1_000
@@ -29,7 +29,7 @@ const feedQuery = z.object({
     .string()
     .max(500)
     .transform((types) => types.split(',').filter((type) => type !== ''))
-    .pipe(z.array(eventTypeFilter))
+    .pipe(z.array(z.string()))
     .default([])
     .openapi({
       type: 'string',
@@ -138,6 +138,7 @@ export const feedRoutes = [
     },
     problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
     handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
+      checkEventFilters(shop, { types }, 'query')
       const links = hasPermission(staff, 'system') ? shop.passwordLinks : null
       const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
       const last = isStream ? (context.req.header('last-event-id') ?? '') : ''

@@ -1,23 +1,30 @@
 import { z } from '@hono/zod-openapi'
-import { eventTypes } from '../../../node/api.ts'
+import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
+import { check } from '../../core/routes/input.ts'
 
 /** Serializes an attempt to deliver an event. The API has event numbers as text. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
   return { event: event === null ? null : String(event), ...delivery }
 }
 
-/** The first parts of all event types: `order` for `order.placed`. */
-export const eventSubjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
-const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...eventSubjects])
+/** Returns the first parts of all event types: `order` for `order.placed`. */
+export function listEventSubjects({ events }: AppContext): string[] {
+  return [...new Set(events.types.map((type) => type.split('.')[0]!))]
+}
 
 /**
- * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a
- * typo would silently match nothing.
+ * Checks that each item of a filter is an event type (`order.placed`) or a subject (`order`) of this shop,
+ * because a typo would silently match nothing. `filters` has each filter under the name of its field, and
+ * `what` names the part of the request, such as `query`.
+ *
+ * @throws `invalid-request`
  */
-export const eventTypeFilter = z
-  .string()
-  .refine((type) => knownTypes.has(type), `not one of ${[...knownTypes].join(', ')}`)
+export function checkEventFilters(shop: AppContext, filters: Record<string, string[]>, what: string): void {
+  const known = [...shop.events.types, ...listEventSubjects(shop)]
+  const item = z.string().refine((type) => known.includes(type), `not one of ${known.join(', ')}`)
+  check(z.record(z.string(), z.array(item)), filters, what)
+}
 
 /** A cursor into the event feed: an event id, `oldest` or `latest`. */
 export const feedCursorSchema = z

@@ -8,6 +8,7 @@ import {
   type ProductChange,
 } from '../../../node/shop/catalog/product.ts'
 import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import { toCanonicalPath, urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
@@ -153,7 +154,9 @@ const redirectedAssumption =
 
 function isRedirected({ node }: AppContext, change: ProductChange): boolean {
   if (change.op === 'merge' && change.previousHandle !== undefined) return false
-  const target = node.redirects.findTarget(toCanonicalPath(productPath(change.handle)))
+  const target = node
+    .servicesOf(redirectsModule)
+    .redirects.findTarget(toCanonicalPath(productPath(change.handle)))
   return target?.startsWith('/products/') === true && !node.catalog.hasProduct(change.handle)
 }
 

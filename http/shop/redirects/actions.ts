@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import type { BrokenLink, Redirect } from '../../../node/shop/redirects/redirect.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
@@ -19,7 +20,7 @@ const exportPageSize = 500
  * @throws `not-found`
  */
 export function requireRedirect({ shop, context }: AppRequest): Redirect {
-  const redirect = shop.node.redirects.get(context.req.param('id') ?? '')
+  const redirect = shop.node.servicesOf(redirectsModule).redirects.get(context.req.param('id') ?? '')
   if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')
   return redirect
 }
@@ -34,7 +35,7 @@ export function isShadowed(shop: AppContext, path: string): boolean {
 export async function listBrokenLinks(request: AppRequest): Promise<BrokenLink[]> {
   const { shop } = request
   const links: BrokenLink[] = []
-  for (const link of (await shop.node.brokenLinks.list()).slice(0, examinedMax)) {
+  for (const link of (await shop.node.servicesOf(redirectsModule).brokenLinks.list()).slice(0, examinedMax)) {
     if (!isShadowed(shop, link.path) && (await findLocation(request, link.path)) === null) links.push(link)
     if (links.length === listedMax) break
     await setImmediate()
@@ -49,7 +50,8 @@ const columns: Columns<Redirect> = {
 
 /** Responds with all redirects in Shopify's format. */
 export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
-  const read = async (cursor?: string) => await shop.node.redirects.list({ cursor, limit: exportPageSize })
+  const read = async (cursor?: string) =>
+    await shop.node.servicesOf(redirectsModule).redirects.list({ cursor, limit: exportPageSize })
   const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
   const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
   return shop.responses.file(context, 'redirects', 'csv', texts)

@@ -1,6 +1,7 @@
 /** The lists of redirects and of broken links, and the form of a redirect. */
 
 import { html } from 'hono/html'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import { toRedirectId, urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { type AdminVisit, adminPage, nonEmptyQuery } from '../../core/routes/admin-page.ts'
@@ -37,7 +38,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const query = checkQuery(nonEmptyQuery(context), redirectsQuery)
   const { q } = query
-  const { items, next } = await shop.node.redirects.list(query)
+  const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
   const shadowedNote = html`<small>${t('Not in use: the shop has a page at this URL.')}</small>`
   const rows = items.map(({ id, path, target }) => [
     html`<a href="${listPath}/${id}">${path}</a> ${isShadowed(shop, path) ? shadowedNote : ''}`,
@@ -59,7 +60,7 @@ async function brokenLinksView(visit: AdminVisit): Promise<View> {
   const rows = (await listBrokenLinks(visit)).map(({ path, visitors, requests }) => {
     const id = toRedirectId(path)
     const [href, label] =
-      visit.shop.node.redirects.get(id) === null
+      visit.shop.node.servicesOf(redirectsModule).redirects.get(id) === null
         ? [`${listPath}/new${toQueryString({ path })}`, t('Create redirect')]
         : [`${listPath}/${id}`, t('Edit redirect')]
     const counts = [visitors, requests].map((count) => count.toLocaleString(getAdminLanguage()))
@@ -82,7 +83,7 @@ const formPages = editPages({
   route: { ...toRecordPaths(listPath, 'id'), read: 'catalog:read', write: 'catalog:write' },
   noun: msg('redirect'),
   load: ({ shop, context }) => {
-    const value = shop.node.redirects.get(context.req.param('id') ?? '')
+    const value = shop.node.servicesOf(redirectsModule).redirects.get(context.req.param('id') ?? '')
     return value && { value, revision: value.revision }
   },
   initial: ({ context }) => ({ value: { path: context.req.query('path') } }),
@@ -97,14 +98,18 @@ const formPages = editPages({
     }),
   }),
   save: (fields, { shop, staff, stored, revision }) =>
-    shop.node.redirects.put(
-      parseRedirect(shop, staff, fields),
-      stored ? { id: stored.value.id, revision } : undefined,
-    ),
+    shop.node
+      .servicesOf(redirectsModule)
+      .redirects.put(
+        parseRedirect(shop, staff, fields),
+        stored ? { id: stored.value.id, revision } : undefined,
+      ),
   // The form says that the redirect has no effect.
   next: ({ id, path }, { shop }) => `${listPath}${isShadowed(shop, path) ? `/${id}` : ''}?done=saved`,
   remove: async (visit, revision) =>
-    await visit.shop.node.redirects.delete({ id: requireRedirect(visit).id, revision }),
+    await visit.shop.node
+      .servicesOf(redirectsModule)
+      .redirects.delete({ id: requireRedirect(visit).id, revision }),
   layout: (fields, { shop, stored }) => ({
     title: stored ? t('Edit redirect') : t('Create redirect'),
     listLabel: t('Redirects'),

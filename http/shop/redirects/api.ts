@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import { urlLengthMax, type Redirect } from '../../../node/shop/redirects/redirect.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
@@ -63,7 +64,7 @@ export const redirectRoutes = [
     query: redirectsQuery,
     responses: { 200: createListSchema(redirectResponse) },
     handler: async ({ shop, query }) => {
-      const { items, next } = await shop.node.redirects.list(query)
+      const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
       return { items: items.map(serializeRedirect), next }
     },
   }),
@@ -73,7 +74,9 @@ export const redirectRoutes = [
     responses: { 201: redirectResponse },
     problems: ['conflict', ...writeProblems],
     handler: async ({ shop, staff, body }) => {
-      const redirect = await shop.node.redirects.put(parseRedirect(shop, staff, body))
+      const redirect = await shop.node
+        .servicesOf(redirectsModule)
+        .redirects.put(parseRedirect(shop, staff, body))
       return toResult(redirect, { Location: `${listPath}/${redirect.id}` })
     },
   }),
@@ -95,7 +98,11 @@ export const redirectRoutes = [
     problems: ['not-found', 'conflict', ...replaceSpec.problems],
     handler: async (request) => {
       const { shop, staff, body } = request
-      return toResult(await shop.node.redirects.put(parseRedirect(shop, staff, body), readStored(request)))
+      return toResult(
+        await shop.node
+          .servicesOf(redirectsModule)
+          .redirects.put(parseRedirect(shop, staff, body), readStored(request)),
+      )
     },
   }),
   administrator('catalog:write').delete(`${listPath}/{id}`, {
@@ -103,7 +110,7 @@ export const redirectRoutes = [
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },
     problems: ['not-found', 'precondition-failed', ...writeProblems],
-    handler: (request) => request.shop.node.redirects.delete(readStored(request)),
+    handler: (request) => request.shop.node.servicesOf(redirectsModule).redirects.delete(readStored(request)),
   }),
   administrator('catalog:read').get('/api/admin/broken-links', {
     summary: 'List the 100 most frequent 404s that still lead nowhere. Each node counts since its start',

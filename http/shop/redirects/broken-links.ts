@@ -1,6 +1,7 @@
 /** Chooses the 404s that are worth a redirect. Anybody can send these URLs. */
 
 import type { Context } from 'hono'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import type { AppContext } from '../../core/context.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { toSourcePath } from './input.ts'
@@ -47,5 +48,7 @@ export function countBrokenLink(shop: AppContext, context: Context, url: URL): v
   if ((context.req.header('sec-fetch-dest') ?? 'document') !== 'document') return
   const path = url.pathname.length > 1_000 ? null : toCountedPath(url)
   if (path !== null)
-    shop.node.brokenLinks.count(path, computeClientId(shop.signer, shop.clientIps.of(context)))
+    shop.node
+      .servicesOf(redirectsModule)
+      .brokenLinks.count(path, computeClientId(shop.signer, shop.clientIps.of(context)))
 }

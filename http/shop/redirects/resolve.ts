@@ -4,6 +4,7 @@
  */
 
 import type { Context } from 'hono'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import { isTrackingParameter, toCanonicalPath } from '../../../node/shop/redirects/redirect.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext, AppRequest, OldUrls, SharedContext } from '../../core/context.ts'
@@ -85,7 +86,7 @@ class Resolution {
     // A command that changes a handle folds only ASCII letters.
     const spellings = new Set([toSourcePath(url), toCanonicalPath(url.pathname + url.search)])
     return [...spellings]
-      .flatMap((spelling) => shop.node.redirects.match(spelling))
+      .flatMap((spelling) => shop.node.servicesOf(redirectsModule).redirects.match(spelling))
       .flatMap(({ path, target }) => {
         const parsed = URL.parse(target, localOrigin)
         if (parsed === null) return []

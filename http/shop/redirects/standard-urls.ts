@@ -2,6 +2,7 @@
 
 import type { Context } from 'hono'
 import type { LegalPageKind } from '../../../node/shop/content/legal.ts'
+import { redirectsModule } from '../../../node/shop/redirects/module.ts'
 import { toCanonicalPath } from '../../../node/shop/redirects/redirect.ts'
 import type { AppContext } from '../../core/context.ts'
 import { collectionPath } from '../../core/paths.ts'
@@ -177,7 +178,7 @@ async function* listCollections(request: Lookup, slug: string, query: URLSearchP
 function listTagged({ shop: { node } }: Lookup, handle: string, tags: string, search: string): string[] {
   if (handle === 'all' || node.collections.find(handle) !== null) return []
   const path = collectionPath({ handle })
-  const target = node.redirects.findTarget(toCanonicalPath(path)) ?? ''
+  const target = node.servicesOf(redirectsModule).redirects.findTarget(toCanonicalPath(path)) ?? ''
   const isCollection = /^\/collections\/[^/?#]+$/.test(target)
   return isCollection ? [`${target}/${encodeURIComponent(tags)}${search}`, path] : [path]
 }

@@ -1,6 +1,7 @@
 /** The Images page, which copies product images from other hosts into the shop, and shows the progress. */
 
 import { html, raw } from 'hono/html'
+import { remoteImagesModule } from '../../../node/shop/remote-images/module.ts'
 import type { CopyFailure, CopyStatus } from '../../../node/shop/remote-images/status.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readQuery } from '../../core/routes/input.ts'
@@ -117,8 +118,13 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
 
 function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult {
   return attempt(
-    () => shop.node.remoteImages.copy(scope).then(() => seeOther(shop, path)),
-    async (message) => imagesView(await shop.node.remoteImages.status(), undefined, message),
+    () =>
+      shop.node
+        .servicesOf(remoteImagesModule)
+        .remoteImages.copy(scope)
+        .then(() => seeOther(shop, path)),
+    async (message) =>
+      imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(), undefined, message),
   )
 }
 
@@ -126,10 +132,10 @@ function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult 
 export const remoteImagePages = [
   adminPage('catalog:read').get(path, async ({ shop, context }) => {
     const { cursor } = readQuery(context, failuresQuery)
-    return imagesView(await shop.node.remoteImages.status(cursor), cursor)
+    return imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(cursor), cursor)
   }),
   adminPage('catalog:read').get(progressPath, async ({ shop }) => {
-    const line = await progressLine(await shop.node.remoteImages.status())
+    const line = await progressLine(await shop.node.servicesOf(remoteImagesModule).remoteImages.status())
     return shop.responses.html(line.toString(), 200)
   }),
   adminPage('catalog:write').post(`${path}/copy`, (visit) => start(visit, 'catalog')),

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { remoteImagesModule } from '../../../node/shop/remote-images/module.ts'
 import {
   copyStatusSchema,
   failureSchema,
@@ -32,8 +33,12 @@ function startRoute(action: string, scope: 'catalog' | 'failures', summary: stri
     summary,
     responses: { 202: statusResponse },
     handler: async ({ shop }) => {
-      await shop.node.remoteImages.copy(scope)
-      return shop.responses.json(formatStatus(await shop.node.remoteImages.status()), 202, { Location: path })
+      await shop.node.servicesOf(remoteImagesModule).remoteImages.copy(scope)
+      return shop.responses.json(
+        formatStatus(await shop.node.servicesOf(remoteImagesModule).remoteImages.status()),
+        202,
+        { Location: path },
+      )
     },
   })
 }
@@ -45,7 +50,8 @@ export const remoteImageRoutes = [
     query: failuresQuery,
     responses: { 200: statusResponse },
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => formatStatus(await shop.node.remoteImages.status(query.cursor)),
+    handler: async ({ shop, query }) =>
+      formatStatus(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(query.cursor)),
   }),
   startRoute('copy', 'catalog', 'Start copying the images of all products from other hosts'),
   startRoute('retry', 'failures', 'Try again to copy the images that failed'),

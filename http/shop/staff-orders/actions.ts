@@ -3,6 +3,7 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
 import { needsDelivery } from '../../../node/shop/orders/shipments/fulfillment.ts'
 import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { staffOrdersModule } from '../../../node/shop/staff-orders/module.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -46,5 +47,5 @@ export async function changePaymentMethod(
   const { order } = await shop.node.orders.get(base.order)
   if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
     throw new SoukError('conflict', 'the shop does not offer this payment method for the order')
-  await shop.node.staffOrders.setPaymentMethod(base, method, by)
+  await shop.node.servicesOf(staffOrdersModule).staffOrders.setPaymentMethod(base, method, by)
 }

@@ -6,6 +6,7 @@ import { toErrorData } from '../../../node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { staffOrdersModule } from '../../../node/shop/staff-orders/module.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -152,8 +153,9 @@ function readBase({ shop, context }: AdminRequest) {
  * @throws `conflict` if it would be refused
  */
 async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
-  const { lines, quote, current, shippingOptions, credited, balance, rejection } =
-    await node.staffOrders.preview(draft)
+  const { lines, quote, current, shippingOptions, credited, balance, rejection } = await node
+    .servicesOf(staffOrdersModule)
+    .staffOrders.preview(draft)
   if (rejection !== null)
     throw new SoukError(
       'conflict',
@@ -188,7 +190,7 @@ async function create(request: AdminRequest, draft: Draft, isDryRun = false): Pr
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
   const personalKeys = listDeclaredKeys(shop, draft.metadata)
   const complete = { ...withPaymentMethod(shop, draft), ...omitUndefined({ personalKeys }) }
-  const { id } = await shop.node.staffOrders.create(complete, key, staff.name)
+  const { id } = await shop.node.servicesOf(staffOrdersModule).staffOrders.create(complete, key, staff.name)
   return await respond(shop, id, 201)
 }
 
@@ -227,10 +229,9 @@ export const staffOrderRoutes = [
       if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
       if (revision === undefined)
         throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')
-      await shop.node.staffOrders.edit(
-        withPaymentMethod(shop, { ...draft, edit: { order, revision } }),
-        staff.name,
-      )
+      await shop.node
+        .servicesOf(staffOrdersModule)
+        .staffOrders.edit(withPaymentMethod(shop, { ...draft, edit: { order, revision } }), staff.name)
       return await respond(shop, order, 200)
     },
   }),
@@ -266,10 +267,9 @@ export const staffOrderRoutes = [
     handler: async ({ shop, context }) => {
       const id = pathOrder(context)
       const key = idempotencyKey(context)
-      await shop.node.staffOrders.requestPayment(
-        id,
-        key === undefined ? key : computeCommandId('pay', [id, key]),
-      )
+      await shop.node
+        .servicesOf(staffOrdersModule)
+        .staffOrders.requestPayment(id, key === undefined ? key : computeCommandId('pay', [id, key]))
     },
   }),
 ]

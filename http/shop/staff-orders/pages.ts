@@ -1,9 +1,11 @@
 /** The admin pages that create, edit and exchange orders, and that ask for a payment. */
 
 import type { Customer } from '../../../node/shop/customers/customer.ts'
+import { customersModule } from '../../../node/shop/customers/module.ts'
 import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import type { Draft, Preview } from '../../../node/shop/staff-orders/draft.ts'
+import { staffOrdersModule } from '../../../node/shop/staff-orders/module.ts'
 import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/problems.ts'
 import type { StockItem } from '../../../node/shop/stock/stock.ts'
 import { SoukError, ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
@@ -65,7 +67,9 @@ async function findVariants(
 
 async function findCustomers({ node }: AppContext, typed: FormValues): Promise<readonly Customer[]> {
   const q = (typed['customerQuery'] ?? '').trim().slice(0, queryTextLengthMax)
-  return q === '' ? [] : (await node.customers.list({ q, limit: customersMax })).items
+  return q === ''
+    ? []
+    : (await node.servicesOf(customersModule).customers.list({ q, limit: customersMax })).items
 }
 
 function explain({ rejection }: Preview): string | null {
@@ -80,10 +84,10 @@ async function show(
   isUnsaved = true,
 ): Promise<View> {
   const { draft, rows, errors } = readDraftForm(shop, task, typed)
-  let preview = await shop.node.staffOrders.preview(draft)
+  let preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
   // The chosen method may not go to the address that was entered since.
   if (preview.rejection?.path === 'shippingMethod' && preview.shippingOptions.length > 0)
-    preview = await shop.node.staffOrders.preview({
+    preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview({
       ...draft,
       shippingMethod: preview.shippingOptions[0]!.name,
     })
@@ -106,7 +110,7 @@ async function show(
 async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors> {
   const { draft, errors, customerErrors, addressErrors } = form
   if (!hasErrors(addressErrors)) return { ...errors, ...customerErrors }
-  const { quote } = await node.staffOrders.preview(draft)
+  const { quote } = await node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
   const needsDelivery =
     quote.shippingMethod?.pickup === undefined && node.quotes.requiresShipping({ items: draft.lines })
   return { ...errors, ...customerErrors, ...(needsDelivery && addressErrors) }
@@ -114,7 +118,7 @@ async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors>
 
 /** Saves a confirmed draft, and returns its order. A second click finds what the first has done. */
 async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues): Promise<OrderId> {
-  const { staffOrders } = shop.node
+  const { staffOrders } = shop.node.servicesOf(staffOrdersModule)
   const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0
   const draft = withPaymentMethod(shop, { ...given, total })
   requireDraftFields(shop, draft)
@@ -139,7 +143,9 @@ async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
   const { shop, context } = visit
   const { customer, ...sent } = applyButton(shop, task, await readForm(context))
   const isChoice = customer !== undefined && task.kind === 'create'
-  const typed = isChoice ? withCustomer(sent, (await shop.node.customers.get(customer)).contact) : sent
+  const typed = isChoice
+    ? withCustomer(sent, (await shop.node.servicesOf(customersModule).customers.get(customer)).contact)
+    : sent
   const form = readDraftForm(shop, task, typed)
   const startOver = async (): Promise<View> => {
     const current = await loadTask(visit, task.kind)
@@ -179,7 +185,10 @@ async function start(visit: AdminVisit, task: Task): Promise<View> {
   const problem = task.order && (task.kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
   if (problem !== null) throw new SoukError('conflict', problem)
   const from = context.req.query('from')
-  const customer = from === undefined ? null : await shop.node.customers.get(from).catch(ignoreNotFound)
+  const customer =
+    from === undefined
+      ? null
+      : await shop.node.servicesOf(customersModule).customers.get(from).catch(ignoreNotFound)
   return await show(shop, task, createValues(shop, task, customer?.contact), undefined, false)
 }
 
@@ -209,7 +218,9 @@ export const staffOrderPages = [
   adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
     const id = pathOrder(context)
     const { key } = await readForm(context)
-    await shop.node.staffOrders.requestPayment(id, computeCommandId('pay', [id, key]))
+    await shop.node
+      .servicesOf(staffOrdersModule)
+      .staffOrders.requestPayment(id, computeCommandId('pay', [id, key]))
     return seeOther(shop, `${orderHref(id)}?done=payment-requested`)
   }),
 ]

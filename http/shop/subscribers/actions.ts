@@ -1,4 +1,5 @@
 import { mailRunSetting, mailSetting } from '../../../node/shop/mail/mail.ts'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import { wordingLengthMax, type Subscriber } from '../../../node/shop/subscribers/subscriber.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppRequest, SharedContext } from '../../core/context.ts'
@@ -32,7 +33,7 @@ export async function requestSubscription(
   const address = shop.clientIps.of(context)
   shop.attempts.count('subscriptionsPerHour', address)
   const client = computeClientId(shop.signer, address)
-  const { subscribers } = shop.node
+  const { subscribers } = shop.node.servicesOf(subscribersModule)
   const consent = { source, wording: getWording(shop), client }
   // The checkout does not wait for the result, so its shopper can't try again.
   await (source === 'checkout'

@@ -1,6 +1,7 @@
 /** The list of subscribers and its switch. */
 
 import { html } from 'hono/html'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import type { Subscriber } from '../../../node/shop/subscribers/subscriber.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -102,7 +103,7 @@ export const adminSubscriberPages = [
   ),
   ...importPages,
   adminPage('customers:write').post(`${path}/:id/unsubscribe`, async ({ shop, context }) => {
-    await shop.node.subscribers.unsubscribe(context.req.param('id') ?? '')
+    await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? '')
     return seeOther(shop, `${path}?done=left`)
   }),
   ...settingPages,

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import {
   subscriberStatuses,
   subscribersPerPageMax,
@@ -30,8 +31,12 @@ export const subscribersQuery = pageQuery.extend({
 /** Returns a page of subscribers, newest first. */
 export async function listSubscribers({ node }: AppContext, query: z.output<typeof subscribersQuery>) {
   const { status, email, cursor, limit } = query
-  if (email) return { items: [(await node.subscribers.find(email)) ?? []].flat(), next: null }
-  const { items, next } = await node.subscribers.list({
+  if (email)
+    return {
+      items: [(await node.servicesOf(subscribersModule).subscribers.find(email)) ?? []].flat(),
+      next: null,
+    }
+  const { items, next } = await node.servicesOf(subscribersModule).subscribers.list({
     status,
     limit,
     cursor: cursor ? Number(cursor) : undefined,
@@ -110,13 +115,14 @@ export const subscriberRoutes = [
       const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => {
         return { email, isSubscribed: status === 'subscribed', confirmedAt: at && new Date(at).toISOString() }
       })
-      return shop.node.subscribers.import(addresses, body.wording)
+      return shop.node.servicesOf(subscribersModule).subscribers.import(addresses, body.wording)
     },
   }),
   administrator('customers:write').post(`${path}/{id}/unsubscribe`, {
     summary: 'Unsubscribe an address. Idempotent',
     responses: { 204: 'Unsubscribed' },
     problems: ['not-found', ...writeProblems],
-    handler: ({ shop, context }) => shop.node.subscribers.unsubscribe(context.req.param('id') ?? ''),
+    handler: ({ shop, context }) =>
+      shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? ''),
   }),
 ]

@@ -1,6 +1,7 @@
 /** Exports the mailing list as CSV. */
 
 import { z } from 'zod'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import { subscribersPerPageMax, type Subscriber } from '../../../node/shop/subscribers/subscriber.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppRequest } from '../../core/context.ts'
@@ -29,7 +30,7 @@ export async function exportSubscribers(
     'Unsubscribe URL': (one) => (hasLinks ? shop.shopUrl + toLinkPath(one, 'unsubscribe') : null),
   }
   const read = (cursor?: number) =>
-    shop.node.subscribers.list({ status, cursor, limit: subscribersPerPageMax })
+    shop.node.servicesOf(subscribersModule).subscribers.list({ status, cursor, limit: subscribersPerPageMax })
   const format = (one: Subscriber): string => formatRows(columns, [one], 'point')
   const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
   return shop.responses.file(context, status, 'csv', texts)

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { html } from 'hono/html'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import { wordingLengthMax } from '../../../node/shop/subscribers/subscriber.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
@@ -180,7 +181,7 @@ function previewView(submission: Submission, plan: ImportPlan | null, message: H
 async function runImport({ node }: AppContext, typed: FormValues, plan: ImportPlan): Promise<View> {
   const wording = countSubscribed(plan) === 0 ? '' : wordingField.safeParse(typed['wording']).data
   if (wording === undefined) throw invalidRequest(t('say how these people agreed'))
-  const done = await node.subscribers.import(plan.addresses, wording)
+  const done = await node.servicesOf(subscribersModule).subscribers.import(plan.addresses, wording)
   const counts = {
     [t('Subscribed')]: done.subscribed,
     [t('Unsubscribed')]: done.unsubscribed,

@@ -1,11 +1,14 @@
 import { z } from '@hono/zod-openapi'
+import type { ShopEvent } from '../../../node/api.ts'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
+import type { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import {
   consentSchema,
   subscriberStatuses,
   type Subscriber,
   toLinkToken,
 } from '../../../node/shop/subscribers/subscriber.ts'
+import { subscriberEventTypes } from '../../../node/shop/subscribers/subscribers-table.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { responseObject, timeField } from '../../core/routes/response-schemas.ts'
 
@@ -41,8 +44,9 @@ export function serializeSubscriber(subscriber: Subscriber): z.output<typeof sub
 }
 
 /** The `data` of the `subscriber.*` events. */
-export const subscriberEvents: EventFormat = {
+export const subscriberEvents: EventFormat<ShopEvent<typeof subscribersModule>> = {
   subject: 'subscriber',
+  types: subscriberEventTypes,
   fields: {
     subscriber: z
       .object({

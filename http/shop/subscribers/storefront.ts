@@ -1,6 +1,8 @@
 /** The forms that ask to subscribe, the e-mail that follows, and the pages of the two links. */
 
 import { html } from 'hono/html'
+import type { ShopEvent } from '../../../node/api.ts'
+import { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 import { isOpen } from '../../../node/shop/subscribers/subscriber.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
@@ -100,7 +102,7 @@ function resultView(shop: AppContext, result: Result, status = 200): View {
 async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<View> {
   const { shop } = visit
   const token = readLink(visit)?.token ?? ''
-  const found = await shop.node.subscribers.findByToken(token, kind)
+  const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, kind)
   if (found === null) return resultView(shop, kind === 'confirm' ? 'expired' : 'unknown', 410)
   if (kind === 'confirm' && found.request === null) return resultView(shop, 'confirmed')
   const content = html`<p><strong>${formatEmail(found.email)}</strong></p>
@@ -116,23 +118,25 @@ export const subscriberPages = [
   visitors.post(path, { cost: costs.remote }, (visit) => requestForm.submit(visit)),
   visitors.get(linkPaths.confirm, linkFacts, (visit) => linkView(visit, 'confirm')),
   visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {
-    const isConfirmed = await shop.node.subscribers.confirm((await readForm(context))['token'] ?? '')
+    const isConfirmed = await shop.node
+      .servicesOf(subscribersModule)
+      .subscribers.confirm((await readForm(context))['token'] ?? '')
     return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
   }),
   visitors.get(linkPaths.unsubscribe, linkFacts, (visit) => linkView(visit, 'unsubscribe')),
   // A mail provider posts to the link itself (RFC 8058), for many of its users from one IP address.
   visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
-    const found = await shop.node.subscribers.findByToken(token, 'unsubscribe')
+    const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, 'unsubscribe')
     if (found === null) return resultView(shop, 'unknown', 410)
     if (found.status !== 'unsubscribed' || found.request !== null)
-      await shop.node.subscribers.unsubscribe(found.id)
+      await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(found.id)
     return resultView(shop, 'left')
   }),
 ]
 
 /** The e-mail with the link that confirms. It has no text that the requester has typed. */
-export const confirmationMail: MailRule = {
+export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
   on: 'subscriber.requested',
   to: 'customer',
   draft({ i18n, branding, node, shopUrl }, { subscriber }) {

@@ -10,7 +10,6 @@ import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
-import { eventTypeFilter } from '../events/schemas.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {
@@ -23,7 +22,7 @@ export const webhookBody = requestObject('NewWebhook', {
     })
     .openapi({ example: 'https://example.com/souk' }),
   events: z
-    .array(eventTypeFilter)
+    .array(z.string())
     .max(webhookEventsMax)
     .default([])
     .openapi({

@@ -1,5 +1,4 @@
 import { html } from 'hono/html'
-import { eventTypes, type EventType } from '../../../node/api.ts'
 import type { ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '../../../node/shop/webhooks/webhook.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -32,12 +31,12 @@ import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
-import { parseFeedCursor, feedCursorSchema, eventSubjects } from '../events/schemas.ts'
+import { parseFeedCursor, feedCursorSchema, checkEventFilters, listEventSubjects } from '../events/schemas.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
 
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
-function eventLabel(type: EventType): string {
+function eventLabel(type: string): string {
   const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
   // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all
   // events".
@@ -49,13 +48,15 @@ function eventLabel(type: EventType): string {
 const path = '/admin/webhooks'
 const webhookHref = (name: string): string => `${path}/${name}`
 
-function eventsHtml(form: FormState, name: string): Html {
-  const groups = [...eventSubjects].sort().map((subject) => {
-    const title = capitalize(subject.replaceAll('-', ' '))
-    const types = eventTypes.filter((type) => type.startsWith(`${subject}.`))
-    const boxes = types.map((type) => checkbox(form, `event.${type}`, eventLabel(type)))
-    return fieldGroup(form, subject, title, [checkbox(form, `event.${subject}`, t('all events')), boxes])
-  })
+function eventsHtml(shop: AppContext, form: FormState, name: string): Html {
+  const groups = listEventSubjects(shop)
+    .sort()
+    .map((subject) => {
+      const title = capitalize(subject.replaceAll('-', ' '))
+      const types = shop.events.types.filter((type) => type.startsWith(`${subject}.`))
+      const boxes = types.map((type) => checkbox(form, `event.${type}`, eventLabel(type)))
+      return fieldGroup(form, subject, title, [checkbox(form, `event.${subject}`, t('all events')), boxes])
+    })
   return html`<p>${t('Events to send')} <small>${t('Select none to receive all events.')}</small></p>
     ${fieldError(`${name}-error`, form.errors?.[name])}
     <div class="event-types" translate="no">${groups}</div>`
@@ -202,7 +203,7 @@ const editor = new Editor({
     const value = await shop.node.webhooks.find(webhookName(context))
     return value && { value }
   },
-  inputs: (input, { stored }) => ({
+  inputs: (input, { shop, stored }) => ({
     key: input.idempotencyKey(),
     name: stored ? input.fixed(stored.value.name) : nameInput(input),
     url: input.text(t('Endpoint URL'), {
@@ -213,11 +214,12 @@ const editor = new Editor({
     events: new Input<string[]>({
       format: (events) => toChecked(events, 'event.'),
       parse: (typed) => listChecked(typed, 'event.'),
-      render: eventsHtml,
+      render: (form, name) => eventsHtml(shop, form, name),
     }),
   }),
   save: async ({ key, name, ...fields }, { shop, stored }) => {
     const { url, events } = check(webhookBody, fields, 'webhook')
+    checkEventFilters(shop, { events }, 'webhook')
     const requestKey = stored ? undefined : check(keyField, key, 'key')
     const secret = await shop.node.webhooks
       .save(name, { url, events, isOn: !stored?.value.disabled }, requestKey)

@@ -5,7 +5,7 @@ import { requireSameAsPath } from '../../core/routes/input.ts'
 import { writeProblems } from '../../core/routes/problems.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import { parseFeedCursor, feedCursorSchema, serializeDelivery } from '../events/schemas.ts'
+import { checkEventFilters, parseFeedCursor, feedCursorSchema, serializeDelivery } from '../events/schemas.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
@@ -82,6 +82,7 @@ export const webhookRoutes = [
     responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
     handler: async ({ shop, context, body }) => {
       const { url, events, enabled } = body
+      checkEventFilters(shop, { events }, 'body')
       const name = webhookName(context)
       requireSameAsPath('name', name, body.name)
       const secret = await shop.node.webhooks.save(name, { url, events, isOn: enabled })

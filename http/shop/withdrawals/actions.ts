@@ -2,6 +2,7 @@ import { hash, randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderNumber } from '../../../node/shop/orders/order-number.ts'
+import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import { type Statement, withdrawalsPerPageMax } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -47,7 +48,7 @@ export async function submitWithdrawal(
   const id = `o${hash('sha256', JSON.stringify(['withdrawal', key, statement])).slice(0, 32)}`
   const credentials = shop.auth.tryAuthenticate(context)
   const user = credentials.kind === 'session' ? credentials.claims.user : null
-  const receivedAt = await shop.node.withdrawals.receive({
+  const receivedAt = await shop.node.servicesOf(withdrawalsModule).withdrawals.receive({
     id,
     statement,
     orderNumber: findOrderNumber(statement.order),
@@ -74,7 +75,7 @@ export async function changeWithdrawal(
   { status, orderNumber }: z.output<typeof withdrawalPatchBody>,
 ): Promise<void> {
   const order = typeof orderNumber === 'string' ? await requireOrderId(shop, orderNumber) : orderNumber
-  await shop.node.withdrawals.update(id, {
+  await shop.node.servicesOf(withdrawalsModule).withdrawals.update(id, {
     ...omitUndefined({ order, isResolved: status && status === 'resolved' }),
     periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
   })
@@ -82,7 +83,8 @@ export async function changeWithdrawal(
 
 /** Streams all withdrawals as JSON Lines, newest first. */
 export async function exportWithdrawals({ shop, context }: AppRequest): Promise<Response> {
-  const read = (cursor?: string) => shop.node.withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
+  const read = (cursor?: string) =>
+    shop.node.servicesOf(withdrawalsModule).withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
   const texts = formatPages(await read(), read, (item) => `${JSON.stringify(serializeWithdrawal(item))}\n`)
   return shop.responses.file(context, 'withdrawals', 'jsonl', texts)
 }

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
@@ -20,7 +21,9 @@ export const adminWithdrawalRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const order = query.order === undefined ? undefined : parseOrderId(query.order)
-      const { items, next } = await shop.node.withdrawals.list({ ...query, order })
+      const { items, next } = await shop.node
+        .servicesOf(withdrawalsModule)
+        .withdrawals.list({ ...query, order })
       return { items: items.map(serializeWithdrawal), next }
     },
   }),
@@ -36,7 +39,9 @@ export const adminWithdrawalRoutes = [
     responses: { 200: withdrawalResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
-      serializeWithdrawal(await shop.node.withdrawals.get(pathWithdrawal(context))),
+      serializeWithdrawal(
+        await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context)),
+      ),
   }),
   administrator('orders:write').patch('/api/admin/withdrawals/{id}', {
     summary: 'Resolve or reopen a withdrawal, or assign its order. Idempotent',
@@ -45,7 +50,7 @@ export const adminWithdrawalRoutes = [
     handler: async ({ shop, context, body }) => {
       const id = pathWithdrawal(context)
       await changeWithdrawal(shop, id, body)
-      return serializeWithdrawal(await shop.node.withdrawals.get(id))
+      return serializeWithdrawal(await shop.node.servicesOf(withdrawalsModule).withdrawals.get(id))
     },
   }),
 ]

@@ -1,6 +1,7 @@
 /** The admin pages of withdrawals, and their notices on the dashboard and on an order. */
 
 import { html } from 'hono/html'
+import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import {
   openCountMax,
   withdrawalIdSchema,
@@ -44,7 +45,8 @@ function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
 export async function openWithdrawalItems({ shop }: AdminVisit): Promise<Html[]> {
-  const count = (await shop.node.withdrawals.countOpen().catch(ignoreExpected)) ?? 0
+  const count =
+    (await shop.node.servicesOf(withdrawalsModule).withdrawals.countOpen().catch(ignoreExpected)) ?? 0
   if (count === 0) return []
   const values = { count, a: linkTo(path) }
   const text =
@@ -63,7 +65,9 @@ function describeWithdrawal(shop: AppContext, { statement, receivedAt }: Withdra
 
 /** Renders the notices about an order's withdrawals. */
 export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }: AdminOrder): Promise<Html> {
-  const read = shop.node.withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
+  const read = shop.node
+    .servicesOf(withdrawalsModule)
+    .withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
   const page = await bestEffort(read, 2_000)
   if (page === null) return html`<p class="notice">${t('Withdrawals are temporarily unavailable.')}</p>`
   return html`${page.items.map(
@@ -90,7 +94,9 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const { status = 'open', cursor } = checkQuery(nonEmptyQuery(context), listQuery)
-  const { items, next } = await shop.node.withdrawals.list({ status, cursor, limit: pageLength })
+  const { items, next } = await shop.node
+    .servicesOf(withdrawalsModule)
+    .withdrawals.list({ status, cursor, limit: pageLength })
   const links = [
     { href: path, text: t('withdrawal|Open'), isCurrent: status === 'open' },
     { href: `${path}?status=resolved`, text: t('Resolved'), isCurrent: status === 'resolved' },
@@ -194,7 +200,7 @@ const withdrawalPages = editPages({
   route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
   noun: msg('withdrawal'),
   load: async ({ shop, context }) => {
-    const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
+    const withdrawal = await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context))
     return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
   },
   inputs: (input) => ({

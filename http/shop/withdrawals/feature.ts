@@ -1,3 +1,4 @@
+import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
@@ -28,7 +29,7 @@ export const withdrawalsFeature = defineFeature({
       position: 20,
       href: '/admin/withdrawals',
       label: msg('Withdrawals'),
-      count: (node) => node.withdrawals.countOpen(),
+      count: (node) => node.servicesOf(withdrawalsModule).withdrawals.countOpen(),
     },
   ],
   assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],

@@ -1,3 +1,5 @@
+import type { ShopEvent } from '../../../node/api.ts'
+import type { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { paragraph, table, type Block, type Content, type MailRule } from '../../core/ui/mail/content.ts'
@@ -56,7 +58,9 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
   }
 }
 
-function withStatement(describe: typeof describeReceipt): MailRule['draft'] {
+function withStatement(
+  describe: typeof describeReceipt,
+): MailRule<ShopEvent<typeof withdrawalsModule>>['draft'] {
   return (shop, { withdrawal }) => {
     if (withdrawal?.statement === undefined || withdrawal.receipt === 'none') return null
     return { ...describe(shop, withdrawal, withdrawal.statement), customer: withdrawal.statement.email }

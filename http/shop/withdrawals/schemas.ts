@@ -2,12 +2,15 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import type { ShopEvent } from '../../../node/api.ts'
+import type { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import {
   statementLengthsMax,
   type Withdrawal,
   withdrawalIdSchema,
   withdrawalsPerPageMax,
 } from '../../../node/shop/withdrawals/withdrawal.ts'
+import { withdrawalEventTypes } from '../../../node/shop/withdrawals/withdrawals-table.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { listLimitDefault } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
@@ -92,8 +95,9 @@ export function pathWithdrawal(context: Context): string {
 }
 
 /** The `data` of the `withdrawal.*` events. */
-export const withdrawalEvents: EventFormat = {
+export const withdrawalEvents: EventFormat<ShopEvent<typeof withdrawalsModule>> = {
   subject: 'withdrawal',
+  types: withdrawalEventTypes,
   fields: { withdrawal: withdrawalResponse.optional().describe('Its current state') },
   serialize: ({ withdrawal }) => ({ withdrawal: withdrawal && serializeWithdrawal(withdrawal) }),
 }

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { mailSetting } from '../../../node/shop/mail/mail.ts'
+import { withdrawalsModule } from '../../../node/shop/withdrawals/module.ts'
 import { statementLengthsMax, type Statement } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
@@ -176,7 +177,9 @@ export async function orderWithdrawalHtml(
   if (number === null) return ''
   const page = wantsConfirmation
     ? null
-    : await bestEffort(node.withdrawals.list({ order: id, limit: 1 }, { stale: true }))
+    : await bestEffort(
+        node.servicesOf(withdrawalsModule).withdrawals.list({ order: id, limit: 1 }, { stale: true }),
+      )
   const [latest] = page?.items ?? []
   const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
   const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'

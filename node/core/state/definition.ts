@@ -5,6 +5,7 @@
 
 import type { z } from 'zod'
 import type { LogIndex, UserId } from '../../util/ids.ts'
+import type { LogClient } from '../log/client.ts'
 import type { Trigger } from '../sqlite/changesets.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
@@ -42,11 +43,11 @@ export type StoredEvent = {
 }
 
 /** The events of a module. */
-export type Events<Rows = unknown, Type extends string = string, Payload = z.ZodRawShape> = {
+export type Events<Rows = unknown, Payload = z.ZodRawShape> = {
   /**
    * Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them.
    */
-  readonly types: readonly Type[]
+  readonly types: readonly string[]
   /** The schemas of the fields that `load` adds to an event. */
   readonly payload: Payload
   /** Reads an event's fields from the current rows. A field that is null or undefined is left out. */
@@ -54,6 +55,32 @@ export type Events<Rows = unknown, Type extends string = string, Payload = z.Zod
     [rows: Rows, event: StoredEvent],
     { readonly [Name in keyof NoInfer<Payload>]?: z.output<Payload[Name]> | null | undefined }
   >
+  /**
+   * Returns the id of the client whose request has caused an event, or null if that is unknown. The limits on
+   * e-mails to unverified addresses count each client separately.
+   */
+  findClient?(rows: Rows, event: Pick<StoredEvent, 'type' | 'subject'>): string | null
+}
+
+/**
+ * How an erasure reaches the rows that a module stores by e-mail address. Each such row has a random id with
+ * the prefix `o`, because the log and the backups record an erasure by ids and never by address.
+ */
+export type PersonalData<Rows = unknown, Id extends string = string> = {
+  /**
+   * Whether the rows are also erased when a shopper deletes an account that has verified the address. Staff
+   * always erase them.
+   */
+  readonly isErasedWithAccount: boolean
+  /**
+   * Returns the next page of the ids of the rows with an address, in ascending order. `emailKey` comes from
+   * `toComparableEmail`. `afterId` is empty for the first page, and an empty page is the end.
+   */
+  findIds(log: LogClient, emailKey: string, afterId: string): Promise<Id[]>
+  /** Submits the command that erases a page from `findIds`, and that appends the ids to `erasures`. */
+  erase(log: LogClient, ids: Id[]): Promise<unknown>
+  /** Erases a row again in a restored backup. It also gets the ids of other modules, and must ignore those. */
+  eraseRestored(rows: Rows, id: Id): void
 }
 
 /**
@@ -90,6 +117,8 @@ export type ModuleState<
    * bounded.
    */
   eraseUser?(rows: Rows, user: UserId): void
+  /** Lets an erasure find and erase the rows that the module stores by e-mail address. */
+  readonly personalData?: PersonalData<NoInfer<Rows>>
   /** Deletes an erased user's rows from `local.db`, on every node. */
   eraseLocalUser?(rows: LocalRows, user: UserId): void
   /**
@@ -97,6 +126,11 @@ export type ModuleState<
    * without them.
    */
   forgetMembers?(rows: LocalRows): void
+  /**
+   * Updates the module's copies of a document number in `shop.db`. It runs when `souk recover` keeps a log
+   * entry that may not have been committed, and so has to give the entry's documents new numbers.
+   */
+  renumber?(connection: Connection, from: string, to: string): void
 }
 
 /** A module whose `types` have these keys. See `Module`. */

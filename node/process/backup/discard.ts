@@ -21,7 +21,7 @@ import { openBucket, type BackupSource } from './backup-target.ts'
 async function describeLoss(
   bucket: Bucket,
   [timeline, live]: readonly [History, History],
-  { identity }: Pick<ReplayPorts, 'identity'>,
+  { application, identity }: Omit<ReplayPorts, 'createFile'>,
 ): Promise<string[]> {
   using workspace = new RestoreWorkspace(null)
   using opened = new DisposableStack()
@@ -29,7 +29,7 @@ async function describeLoss(
   const notes: string[] = []
   const replay = async (which: StoredTimeline, directory: string) => {
     const onDamage = (damage: string): void => void notes.push(`the list may be wrong: ${damage}`)
-    const ports = { identity, createFile: workspace.createFile }
+    const ports = { application, identity, createFile: workspace.createFile }
     const { stores } = await replayTimeline(
       { reader, timeline: which, toMs: Infinity, directory, onDamage },
       ports,
@@ -66,7 +66,7 @@ async function describeLoss(
 export async function discardTimeline(
   cluster: string,
   flags: BackupSource & { readonly yes: boolean; readonly health: string | null },
-  ports: Pick<ReplayPorts, 'identity'>,
+  ports: Omit<ReplayPorts, 'createFile'>,
 ): Promise<string[]> {
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
   const bucket = openBucket(flags)

@@ -14,7 +14,7 @@ import { ownerOnly, syncDirectory } from '../../core/sqlite/open.ts'
 import { claimForRestore } from '../../core/state/restore.ts'
 import { createFileReader } from '../../core/state/snapshots/jobs.ts'
 import { makeDirectory, type DirectoryStorage } from '../../core/state/storage.ts'
-import { application } from '../../modules.ts'
+import { application } from '../../lifecycle/modules.ts'
 import type { ReplayPorts } from '../../ops/backup/restore/bucket-replay.ts'
 
 const lockName = 'lock.db'

@@ -3,6 +3,8 @@ import { text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
 import { currencyModule } from '../currency/module.ts'
 import { eventsModule } from '../events/module.ts'
+import { recordsModule } from '../records/module.ts'
+import { keepProductId } from '../records/product-ids.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
 import { writeCatalog } from './commands.ts'
@@ -11,6 +13,7 @@ import { HistoryTable, productEventTypes } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
 import { catalogPullRpc, catalogTopic, importJobsRpc, importPreviewedRpc } from './messages.ts'
 import { ProductTable, needsNoShipping } from './products-table.ts'
+import { observeProductRenames } from './renames.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { endDueSales } from './sale-expiry.ts'
 import { VariantTable } from './variants-table.ts'
@@ -18,7 +21,7 @@ import { VariantTable } from './variants-table.ts'
 /** Products and their variants. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
   name: 'catalog',
-  needs: [currencyModule, settingsModule, eventsModule],
+  needs: [currencyModule, recordsModule, settingsModule, eventsModule],
   rpcs: [catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
   commands: [writeCatalog],
@@ -102,6 +105,9 @@ export const catalogModule = defineModule({
     catalog_pulls_total: 'Times that this node pulled missing catalog versions.',
     catalog_divergences_total: 'Catalog digest mismatches.',
   },
+  // A renamed product keeps the id by which records name it, so that it stays in its collections.
+  observe: ({ records }, command) =>
+    observeProductRenames(command, (from, to, index) => keepProductId(records, from, to, index)),
   create: (core, { currency }) => {
     const catalogReplicator = new CatalogReplicator(core)
     const catalog = new CatalogService({ ...core, replicator: catalogReplicator, currency: currency.get })

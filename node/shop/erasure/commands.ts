@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { succeeded } from '../../core/log/outcome.ts'
+import type { StateModules } from '../../core/state/definition.ts'
 import { named } from '../../util/audit.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
@@ -12,10 +13,6 @@ import { isErasable } from '../orders/changes/pending-erasure.ts'
 import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { personalPageLength } from '../records/messages.ts'
 import type { RecordRows } from '../records/records-table.ts'
-import { subscriberIdSchema } from '../subscribers/subscriber.ts'
-import type { SubscriberRows } from '../subscribers/subscribers-table.ts'
-import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
-import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
@@ -116,33 +113,6 @@ export const erasePreviousEmails = command('previous-emails.erase', {
   audit: () => named('customer.erased', 'previous-emails'),
 })
 
-/**
- * Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases
- * them again.
- */
-export const eraseWithdrawals = command('withdrawals.erase', {
-  level: 1,
-  body: z.object({ ids: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
-  apply({ withdrawals, erasures }: WithdrawalRows, { ids }, { index }) {
-    for (const id of ids) withdrawals.erase(id)
-    erasures.append({ index, guests: [], orders: ids })
-    return succeeded(null)
-  },
-  audit: () => named('customer.erased', 'withdrawals'),
-})
-
-/** Erases a subscriber. Its id is recorded with those of orders, so that a restore erases it again. */
-export const eraseSubscriber = command('subscriber.erase', {
-  level: 1,
-  body: z.object({ id: subscriberIdSchema }),
-  apply({ subscribers, erasures }: SubscriberRows, { id }, { index }) {
-    subscribers.delete(id, 'subscriber.deleted')
-    erasures.append({ index, guests: [], orders: [id] })
-    return succeeded(null)
-  },
-  audit: () => named('customer.erased', 'subscribers'),
-})
-
 /** Erases personal records by their erasure ids. Without any, it only starts the purge of deleted ones. */
 export const eraseRecords = command('records.erase', {
   level: 1,
@@ -174,11 +144,12 @@ export const expireBuyers = command('invoice-buyers.expire', {
 })
 
 /**
- * Erases users, orders, withdrawals, subscribers and personal records from a restored backup in one pass, and
- * completes the backup's unfinished erasures.
+ * Erases users, orders, personal records and the `personalData` of `modules` from a restored backup in one
+ * pass, and completes the backup's unfinished erasures. `orders` also has the ids of those other rows.
  */
 export function eraseRestored(
-  tables: WithdrawalRows & SubscriberRows & RecordRows,
+  tables: OrderRows & RecordRows,
+  modules: StateModules,
   { users, orders }: { readonly users: readonly UserId[]; readonly orders: readonly OrderId[] },
   index: LogIndex,
 ): void {
@@ -192,8 +163,7 @@ export function eraseRestored(
   for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())
     advanceJob(tables, job)
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
-  for (const id of orders) tables.withdrawals.erase(id)
-  for (const id of orders) tables.subscribers.delete(id, null)
+  for (const { personalData } of modules) for (const id of orders) personalData?.eraseRestored(tables, id)
   for (const id of orders) tables.records.erase(id, index)
   if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }

@@ -40,10 +40,8 @@ export type ErasureReport = {
   openOrders: number
   /** The oldest open orders, at most `openOrdersListedMax`. */
   pending: Pick<z.infer<typeof foundOrderSchema>, 'id' | 'number'>[]
-  /** The number of withdrawals whose statement has the e-mail address. */
-  withdrawals: number
-  /** Whether the mailing list has the address, in any status. */
-  isSubscriber: boolean
+  /** For each module that declares `personalData`, by its name: the number of rows with the e-mail address. */
+  rowsByModule: Partial<Record<string, number>>
   /** The number of personal records, which include the queued e-mails of extensions. */
   records: number
   /** The number of invoices and credit notes of these orders. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
-import { query } from '../../core/module.ts'
+import { query, type PersonalData } from '../../core/module.ts'
 import { dayMs } from '../../util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '../../util/errors.ts'
@@ -12,15 +12,11 @@ import type { UserService } from '../accounts/accounts.ts'
 import { accountByEmail } from '../accounts/queries.ts'
 import { getRetainedUntil, getRetentionCutoff } from '../invoices/retention.ts'
 import { isErasable } from '../orders/changes/pending-erasure.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
 import type { RecordRows } from '../records/records-table.ts'
 import type { RecordService } from '../records/records.ts'
-import type { SubscriberService } from '../subscribers/subscribers.ts'
-import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
-import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import {
   eraseOrders,
-  eraseSubscriber,
-  eraseWithdrawals,
   eraseAccount,
   erasePreviousEmails,
   continueErasure,
@@ -56,13 +52,7 @@ const changesFromEmail = query('changes-from-email', {
   request: z.object({ email: text().max(254) }),
   response: emailChangesSchema,
 })
-/** Finds a page of the withdrawals whose statement has an e-mail address. */
-const withdrawalsOfPerson = query('withdrawals-of-person', {
-  level: 1,
-  request: z.object({ emailKey: text(), afterId: text().max(40) }),
-  response: z.array(orderIdSchema),
-})
-type OrdersReport = Omit<ErasureReport, 'withdrawals' | 'isSubscriber' | 'records'>
+type OrdersReport = Omit<ErasureReport, 'rowsByModule' | 'records'>
 type Visitor = (ids: OrderId[]) => Promise<unknown>
 type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
@@ -72,22 +62,15 @@ type Page = z.infer<typeof ordersOfPerson.response>
  * background.
  */
 export class ErasureService {
-  readonly #context: Core<WithdrawalRows & RecordRows>
+  readonly #context: Core<OrderRows & RecordRows>
   readonly #users: UserService
-  readonly #subscribers: SubscriberService
   readonly #records: RecordService
   /** When this node last started a purge of deleted personal records, in monotonic time. */
   #purgedAtMs: number
 
-  constructor(
-    context: Core<WithdrawalRows & RecordRows>,
-    users: UserService,
-    subscribers: SubscriberService,
-    records: RecordService,
-  ) {
+  constructor(context: Core<OrderRows & RecordRows>, users: UserService, records: RecordService) {
     this.#context = context
     this.#users = users
-    this.#subscribers = subscribers
     this.#records = records
     this.#purgedAtMs = context.clock.monotonicMs()
     context.log.handleQuery(ordersOfPerson, (request) => this.#findOrders(request))
@@ -98,9 +81,6 @@ export class ErasureService {
     })
     context.log.handleQuery(changesFromEmail, ({ email }) =>
       context.stores.shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
-    )
-    context.log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
-      context.shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
     )
   }
 
@@ -120,9 +100,13 @@ export class ErasureService {
     try {
       for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0; hasErased = true)
         await log.submit(eraseOrders, { orders })
-      // Anybody can register any address, so only a verified one speaks for its subscription and records.
+      // Anybody can register any address, so only a verified address erases the rows that have it.
       if (account.isEmailVerified === true) {
-        if (await this.#eraseSubscriber(account.email)) hasErased = true
+        await this.#visitModules(account.email, async (data, ids) => {
+          if (!data.isErasedWithAccount) return
+          await data.erase(log, ids)
+          hasErased = true
+        })
         await this.#visitRecords(account.email, async (ids) => {
           await log.submit(eraseRecords, { ids })
           hasErased = true
@@ -137,17 +121,14 @@ export class ErasureService {
 
   /**
    * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked
-   * guests, every order with this e-mail in its contact or on an invoice, every withdrawal with it, and its
-   * subscription and personal records. Case and surrounding whitespace are ignored.
+   * guests, every order with this e-mail in its contact or on an invoice, its personal records, and its rows
+   * in every module that declares `personalData`. Case and surrounding whitespace are ignored.
    * @throws `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
-    const isSubscriber = (await this.#subscribers.find(email)) !== null
-    const withdrawals = await this.#visitWithdrawals(email)
     return {
       ...(await this.#visit(email)),
-      withdrawals,
-      isSubscriber,
+      rowsByModule: await this.#visitModules(email),
       records: await this.#visitRecords(email),
     }
   }
@@ -158,19 +139,18 @@ export class ErasureService {
    */
   async erase(email: string): Promise<ErasureReport> {
     const { log } = this.#context
-    // Erasing an order erases its withdrawals, so they are counted first.
-    const withdrawals = await this.#visitWithdrawals(email)
+    // Count the rows of the modules first, because erasing an order may also erase the rows that refer to it.
+    const rowsByModule = await this.#visitModules(email)
     const report = await this.#visit(email, (orders) => log.submit(eraseOrders, { orders }))
     for (let changes; (changes = await this.#findEmailChanges(email)).length > 0;)
       await log.submit(erasePreviousEmails, { changes })
-    await this.#visitWithdrawals(email, (ids) => log.submit(eraseWithdrawals, { ids }))
-    const isSubscriber = await this.#eraseSubscriber(email)
+    await this.#visitModules(email, (data, ids) => data.erase(log, ids))
     const records = await this.#visitRecords(email, (ids) => log.submit(eraseRecords, { ids }))
     // The account is erased last, because a retry needs it to find the remaining orders. A concurrent request
     // may erase it first.
     if (report.account !== null)
       await log.submit(eraseAccount, { user: report.account }, { waitLocal: true }).catch(ignoreNotFound)
-    return { ...report, withdrawals, isSubscriber, records }
+    return { ...report, rowsByModule, records }
   }
 
   /** Calls `visit` with each page of the personal records of an address, and returns their number. */
@@ -194,25 +174,27 @@ export class ErasureService {
     this.#purgedAtMs = clock.monotonicMs()
   }
 
-  /** Returns whether the mailing list had the address. */
-  async #eraseSubscriber(email: string): Promise<boolean> {
-    const found = await this.#subscribers.find(email)
-    if (found !== null) await this.#context.log.submit(eraseSubscriber, { id: found.id })
-    return found !== null
-  }
-
-  /** Calls `visit` with each page of the withdrawals with this e-mail, and returns their number. */
-  async #visitWithdrawals(email: string, visit?: Visitor): Promise<number> {
-    const { log } = this.#context
+  /**
+   * Calls `visit` with each page of the rows that have this e-mail address, in every module that declares
+   * `personalData`. Returns the number of those rows by module.
+   */
+  async #visitModules(
+    email: string,
+    visit?: (data: PersonalData, ids: string[]) => Promise<unknown>,
+  ): Promise<ErasureReport['rowsByModule']> {
     const emailKey = toComparableEmail(email)
-    for (let count = 0, afterId = ''; ;) {
-      const ids = await log.query(withdrawalsOfPerson, { emailKey, afterId })
-      const last = ids.at(-1)
-      if (last === undefined) return count
-      await visit?.(ids)
-      count += ids.length
-      afterId = last
+    const { log, stores } = this.#context
+    const counts: Record<string, number> = {}
+    for (const { name, personalData } of stores.shop.application.modules) {
+      if (personalData === undefined) continue
+      counts[name] = 0
+      let ids: string[] = []
+      while ((ids = await personalData.findIds(log, emailKey, ids.at(-1) ?? '')).length > 0) {
+        await visit?.(personalData, ids)
+        counts[name] += ids.length
+      }
     }
+    return counts
   }
 
   async #findEmailChanges(email: string): Promise<z.infer<typeof emailChangesSchema>> {

@@ -18,7 +18,6 @@ import type { OrderRows } from '../orders/orders-table.ts'
 import type { RecordRows } from '../records/records-table.ts'
 import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import type { SubscriberRows } from '../subscribers/subscribers-table.ts'
 import { classifyResponse, findEnhancedCode, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
@@ -41,10 +40,7 @@ export const mailPolicy: QueuePolicy = {
 
 /** The dependencies of the mail services. */
 export type MailContext = Core<
-  FeedRows &
-    RecordRows &
-    Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> &
-    Pick<SubscriberRows, 'subscribers'> & { readonly mail: ProgressTable }
+  FeedRows & RecordRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
 > &
   MailPorts & {
     readonly feed: EventFeed
@@ -216,12 +212,13 @@ export class MailChannel implements Channel<MailResult> {
 
   /** Returns the client that caused an e-mail, if it is known. A canceled order has none. */
   #findClient({ type, subject }: FeedEvent): string | null {
-    const { accounts, subscribers, unpaid } = this.#context.stores.shop
+    const { shop } = this.#context.stores
     if (type === 'mail.queued') return this.#findQueued({ type, subject })?.client ?? null
-    if (type === 'subscriber.requested') return subscribers.get(subject)?.request?.client ?? null
     if (type === 'account.password-forgotten' || type === 'account.verification-requested')
-      return accounts.getResetClient(subject as UserId)
-    return type.startsWith('order.') ? unpaid.getClient(subject as OrderId) : null
+      return shop.accounts.getResetClient(subject as UserId)
+    if (type.startsWith('order.')) return shop.unpaid.getClient(subject as OrderId)
+    const declared = shop.application.events.find(({ types }) => types.includes(type))
+    return declared?.findClient?.(shop, { type, subject }) ?? null
   }
 
   /** Returns the limiter that may count an e-mail, and the id under which it does. */

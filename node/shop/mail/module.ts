@@ -5,7 +5,6 @@ import { eventsModule } from '../events/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { recordsModule } from '../records/module.ts'
 import { settingsModule } from '../settings/module.ts'
-import { subscribersModule } from '../subscribers/module.ts'
 import { saveMailProgress, expireMails, queueMail } from './commands.ts'
 import { MailService } from './mailer.ts'
 import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
@@ -15,7 +14,7 @@ import { findQueuedMail, queuedEventTypes, queuedMailSchema } from './queued.ts'
 /** At-least-once delivery of e-mails about the event feed. */
 export const mailModule = defineModule({
   name: 'mail',
-  needs: [recordsModule, settingsModule, eventsModule, ordersModule, subscribersModule],
+  needs: [recordsModule, settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
   rows: ({ connection, meta }, { events }) => ({
     mail: new ProgressTable(connection, meta, 'mail_progress'),

@@ -2,9 +2,8 @@
 
 import type { Command, Observer } from '../../core/log/commands.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import type { CatalogChangeResult } from '../catalog/product.ts'
+import { observeProductRenames } from '../catalog/renames.ts'
 import { writeRecords, type RecordsWrite } from '../records/commands.ts'
-import { keepProductId } from '../records/product-ids.ts'
 import { toCanonicalPath } from './redirect.ts'
 import type { RedirectRows } from './redirects-table.ts'
 
@@ -17,18 +16,14 @@ function redirect({ redirects }: RedirectRows, { prefix, from, to }: Rename, ind
   redirects.set(toCanonicalPath(toPath(from)), toPath(to), index)
 }
 
-/** Observes the commands that can change a handle. A product also keeps the id by which records name it. */
-export function observeRenames(rows: RedirectRows, { body }: Command): ReturnType<Observer<RedirectRows>> {
+/** Observes the commands that can change a handle. */
+export function observeRenames(rows: RedirectRows, command: Command): ReturnType<Observer<RedirectRows>> {
+  const { body } = command
   if (body.kind === writeRecords.kind)
     return (_result, index) => {
       for (const rename of (body as typeof body & RecordsWrite).renames) redirect(rows, rename, index)
     }
-  if (body.kind !== 'catalog.write' && body.kind !== 'stock.import') return null
-  return (result, index) => {
-    for (const { previousHandle: from, handle: to } of (result as CatalogChangeResult).outcomes) {
-      if (from === undefined) continue
-      redirect(rows, { prefix: '/products', from, to }, index)
-      keepProductId(rows.records, from, to, index)
-    }
-  }
+  return observeProductRenames(command, (from, to, index) =>
+    redirect(rows, { prefix: '/products', from, to }, index),
+  )
 }

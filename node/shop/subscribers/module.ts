@@ -7,6 +7,7 @@ import {
   requestSubscription,
   unsubscribe,
 } from './commands.ts'
+import { eraseSubscriber, personalData } from './erasure.ts'
 import { subscriberSchema } from './subscriber.ts'
 import { SubscriberTable, subscriberEventTypes } from './subscribers-table.ts'
 import { SubscriberService } from './subscribers.ts'
@@ -35,7 +36,14 @@ export const subscribersModule = defineModule({
   rows: ({ connection }, { events }) => ({
     subscribers: new SubscriberTable(connection, events.createAppender(subscriberEventTypes)),
   }),
-  commands: [requestSubscription, confirmSubscription, unsubscribe, importSubscribers, expireRequests],
+  commands: [
+    requestSubscription,
+    confirmSubscription,
+    unsubscribe,
+    importSubscribers,
+    expireRequests,
+    eraseSubscriber,
+  ],
   events: {
     types: subscriberEventTypes,
     payload: {
@@ -43,6 +51,8 @@ export const subscribersModule = defineModule({
       subscriber: subscriberSchema,
     },
     load: ({ subscribers }, { subject }) => ({ subscriber: subscribers.get(subject) }),
+    findClient: ({ subscribers }, { subject }) => subscribers.get(subject)?.request?.client ?? null,
   },
+  personalData,
   create: (core) => ({ subscribers: new SubscriberService(core) }),
 })

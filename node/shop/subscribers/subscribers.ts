@@ -44,7 +44,8 @@ type Consent = Pick<NonNullable<Subscriber['request']>, 'source' | 'wording' | '
 
 const response = subscriberSchema.nullable()
 const getQuery = query('subscriber', { level: 1, request: z.object({ id: subscriberIdSchema }), response })
-const findQuery = query('subscriber-by-email', {
+/** Finds the subscriber with an address. `emailKey` comes from `toComparableEmail`. */
+export const findQuery = query('subscriber-by-email', {
   level: 1,
   request: z.object({ emailKey: text() }),
   response,

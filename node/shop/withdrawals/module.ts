@@ -2,6 +2,8 @@ import { defineModule } from '../../core/module.ts'
 import { baseline } from '../../core/sqlite/migrations.ts'
 import { ordersModule } from '../orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
+import { eraseWithdrawals, personalData } from './erasure.ts'
+import { renumber } from './renumbering.ts'
 import { withdrawalSchema } from './withdrawal.ts'
 import { WithdrawalTable, withdrawalEventTypes } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
@@ -49,7 +51,7 @@ export const withdrawalsModule = defineModule({
   rows: ({ connection }, { events }) => ({
     withdrawals: new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes)),
   }),
-  commands: [receiveWithdrawal, updateWithdrawal],
+  commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals],
   events: {
     types: withdrawalEventTypes,
     payload: {
@@ -59,5 +61,7 @@ export const withdrawalsModule = defineModule({
     load: ({ withdrawals }, { subject }) => ({ withdrawal: withdrawals.get(subject) }),
   },
   eraseUser: ({ withdrawals }, user) => withdrawals.eraseOfAccount(user),
+  personalData,
+  renumber,
   create: (core, { orders }) => ({ withdrawals: new WithdrawalService(core, orders) }),
 })

@@ -7,11 +7,13 @@ import { text } from '../../util/id-schemas.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import type { OrderService } from '../orders/orders.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
+import { withdrawalsOfPerson } from './erasure.ts'
 import {
   openCountMax,
   withdrawalIdSchema,
   withdrawalQuerySchema,
   withdrawalSchema,
+  withdrawalsPerPageMax,
   type Statement,
   type Withdrawal,
   type WithdrawalPage,
@@ -60,6 +62,9 @@ export class WithdrawalService {
     log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
     log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
     log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
+    log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
+      shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
+    )
   }
 
   /**

@@ -3,10 +3,11 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { combineFeatures, type Feature } from '../../../http/core/feature.ts'
-import { eventTypes } from '../../../node/api.ts'
 import { featureParts, features } from '../../../node/lifecycle/features.ts'
+import { application } from '../../../node/lifecycle/modules.ts'
 
 const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
+const eventTypes = application.events.flatMap(({ types }) => types)
 const draft = () => null
 
 // A node starts without a format, so that a feature can be taken out.
@@ -16,11 +17,19 @@ test('the shipped features have the JSON of all events', () => {
   expect(missing).toEqual([])
 })
 
+test('the features list exactly the types of events that the modules append', () => {
+  expect(featureParts.events.types).toEqual([...new Set(eventTypes)])
+})
+
+test('the node does not start with an e-mail about an unknown event', () => {
+  const mails = [{ on: 'order.payed', to: 'customer', draft }] as const
+  expect(() => add({ mails })).toThrow('there is an event order.payed')
+})
+
 test.each<[string, Partial<Feature>]>([
   ['event subject order', { events: { subject: 'order', fields: {}, serialize: () => ({}) } }],
   [
     'event field order',
-    // @ts-expect-error The node has no such events.
     { events: { subject: 'gift', fields: { order: z.int().optional() }, serialize: () => ({}) } },
   ],
   ['e-mail about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],

@@ -9,7 +9,6 @@ import { costs } from '../../../http/core/server/rate-limits/costs.ts'
 import { defineSlot } from '../../../http/core/slots.ts'
 import { appendTo, definedAssets } from '../../../http/core/ui/assets/sources.ts'
 import { defineAdminSlot } from '../../../http/core/ui/html-slots.ts'
-import { eventTypes } from '../../../node/api.ts'
 import { features } from '../../../node/lifecycle/features.ts'
 import { fetchFrom, startShop } from '../../fixtures/shop.ts'
 
@@ -39,11 +38,6 @@ test('each defined asset is listed by a feature', () => {
 
 test('the start checks that the list has what a feature needs', () => {
   expect(() => add({ needs: [{ routes: [] }] })).toThrow('the list has every feature that another one needs')
-})
-
-test('every type of event has a format', () => {
-  const subjects = features.flatMap(({ events }) => events?.subject ?? [])
-  expect(eventTypes.filter((type) => !subjects.some((subject) => type.startsWith(`${subject}.`)))).toEqual([])
 })
 
 test('the parts of a slot are in the order of their positions, and then in that of the features', () => {

@@ -12,7 +12,7 @@ import { z } from 'zod'
 import { defineApplication } from '../../../node/core/application.ts'
 import type { LogRows } from '../../../node/core/log/rows.ts'
 import { command, defineModule, query, succeeded, type Database } from '../../../node/core/module.ts'
-import { application } from '../../../node/modules.ts'
+import { application } from '../../../node/lifecycle/modules.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 
 type Rows = { readonly memos: Database['connection'] }

@@ -1,5 +1,6 @@
 import { CartDocument } from '../../../crdt/cart.ts'
 import { createChunkReader } from '../../../node/core/state/snapshots/format.ts'
+import { application } from '../../../node/lifecycle/modules.ts'
 import type { ShopStores } from '../../../node/modules.ts'
 import { verifyBackup } from '../../../node/ops/backup/file.ts'
 import { restore } from '../../../node/ops/backup/restore/restore.ts'
@@ -67,7 +68,15 @@ export class BackupClient {
   #check(file: Buffer, decided: readonly PlacedOrder[]): void {
     const identity = { memberId: 'restored' as never, privateKey: new Uint8Array([1]) }
     const storeImage = (): void => undefined
-    const ports = { random: this.#random, nowMs: wallStartMs, identity, erased: [], storeImage, isCopy: true }
+    const ports = {
+      application,
+      random: this.#random,
+      nowMs: wallStartMs,
+      identity,
+      erased: [],
+      storeImage,
+      isCopy: true,
+    }
     const stores = restore(
       verifyBackup(() => createChunkReader([file])),
       null,

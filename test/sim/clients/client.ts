@@ -1,4 +1,3 @@
-import type { NodeApi } from '../../../node/api.ts'
 import { isSoukError, type SoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { NodeName, UserId } from '../../../node/util/ids.ts'
 import type { Cluster, Tally } from '../machines/cluster.ts'
@@ -80,7 +79,7 @@ export class Client {
    * `retriesMax` times.
    */
   async callAnyNode<T>(
-    work: (api: NodeApi, host: Host, incarnation: SimIncarnation) => Promise<T>,
+    work: (api: Host['api'], host: Host, incarnation: SimIncarnation) => Promise<T>,
   ): Promise<Operation<T>> {
     this.operations += 1
     const attempts: Attempt[] = []
@@ -118,7 +117,7 @@ export class Client {
    */
   async callHome<T>(
     user: UserId,
-    work: (api: NodeApi, incarnation: SimIncarnation) => Promise<T>,
+    work: (api: Host['api'], incarnation: SimIncarnation) => Promise<T>,
   ): Promise<Operation<T> & { servedBy: ServedBy }> {
     let isRepeated = false
     const attempts: { readonly incarnation: SimIncarnation; endedAtMs: number | null }[] = []

@@ -1,10 +1,11 @@
 import { currentActor } from '../../../http/core/auth/actor.ts'
 import { currentTrace } from '../../../http/core/server/trace.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
+import type { ClusterNode } from '../../../node/core/node.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
 import { featureParts } from '../../../node/lifecycle/features.ts'
-import { application } from '../../../node/modules.ts'
+import { application } from '../../../node/lifecycle/modules.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { SmtpClient } from '../../../node/shop/mail/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'
@@ -59,6 +60,12 @@ export type HostOptions = {
   events: HostEvents
 }
 
+/** A node whose types include the optional modules, so that tests reach their services by name. */
+type FullNode = Omit<SoukNode, 'api' | 'parts'> & {
+  readonly api: SoukNode['api'] & ClusterNode<typeof application.modules>['services']
+  readonly parts: ClusterNode<typeof application.modules>['parts']
+}
+
 const diskSizeBytes = 1_000_000_000
 
 /** One run of a node's process, from start to exit. */
@@ -66,18 +73,18 @@ export class SimIncarnation {
   readonly clock: SimClock
   readonly stores: OpenedStores
   readonly disk: FaultyDisk
-  readonly replica: SoukNode
+  readonly replica: FullNode
   readonly #exitListeners = new Set<() => void>()
   alive = true
 
-  constructor(parts: { clock: SimClock; stores: OpenedStores; disk: FaultyDisk; replica: SoukNode }) {
+  constructor(parts: { clock: SimClock; stores: OpenedStores; disk: FaultyDisk; replica: FullNode }) {
     this.clock = parts.clock
     this.stores = parts.stores
     this.disk = parts.disk
     this.replica = parts.replica
   }
 
-  get api(): SoukNode['api'] {
+  get api(): FullNode['api'] {
     return this.replica.api
   }
 
@@ -132,6 +139,8 @@ export class Host {
   heartbeatUrl: string | null = null
   /** The ports for payments, HTTPS, shared settings and extensions, from the next start on. */
   ports: Pick<NodeOptions, 'gatewayPorts' | 'https' | 'readSharedSettings' | 'extensionCode'> = {}
+  /** The modules that it runs, from the next start on. */
+  application = application
   /** `--machine-id`, from the next start on. */
   machineId: string | null
   /** The version that it reports, from the next start on. */
@@ -184,12 +193,12 @@ export class Host {
     return this.incarnation
   }
 
-  get api(): SoukNode['api'] {
+  get api(): FullNode['api'] {
     return this.running.replica.api
   }
 
   /** The internal services of the running node. */
-  get parts(): SoukNode['parts'] {
+  get parts(): FullNode['parts'] {
     return this.running.replica.parts
   }
 
@@ -245,7 +254,7 @@ export class Host {
       },
       send: (mail) => network.sendMail(mail, clock),
     }
-    const replica = new SoukNode({
+    const replica = new SoukNode(this.application, {
       nodeConfig: this.nodeConfig,
       release: this.release,
       machineId: this.machineId,
@@ -282,7 +291,7 @@ export class Host {
       onFatal: (error) => this.#fatal(clock, error),
       limits,
       continuous: network.connectBucket(this.name, clock),
-    })
+    }) as unknown as FullNode
     const incarnation = new SimIncarnation({ clock, stores, disk, replica })
     this.incarnation = incarnation
     events.started(incarnation)
@@ -402,7 +411,7 @@ export class Host {
     return openStores(
       { memory: this.#images },
       {
-        application,
+        application: this.application,
         createIdentity: () => ({ memberId: this.id, privateKey: new Uint8Array([1]) }),
         createIncarnationId: () => incarnation,
       },

@@ -1,6 +1,7 @@
 import type { ShopEvent } from '../../../node/api.ts'
 import type { ComposeMail } from '../../../node/shop/mail/mail.ts'
 import type { OutgoingMail, SmtpResponse } from '../../../node/shop/mail/port.ts'
+import type { subscribersModule } from '../../../node/shop/subscribers/module.ts'
 
 /** A simulated SMTP server that can fail e-mails or go down. */
 export class SimMailServer {
@@ -35,7 +36,7 @@ export class SimMailServer {
  * its type and that id.
  */
 export const composePlainMail: ComposeMail = async (
-  { type, subject, order, account, subscriber, queuedMail }: ShopEvent,
+  { type, subject, order, account, subscriber, queuedMail }: ShopEvent<typeof subscribersModule>,
   audience,
 ) => {
   if ((order ?? account ?? subscriber ?? queuedMail) === undefined) return null

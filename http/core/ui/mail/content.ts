@@ -3,7 +3,7 @@
  * disagree.
  */
 
-import type { EventType, ShopEvent, Audience, MailDocument } from '../../../../node/api.ts'
+import type { ShopEvent, Audience, MailDocument } from '../../../../node/api.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../context.ts'
 import { I18n, type MessageKey } from '../i18n/messages.ts'
@@ -88,10 +88,10 @@ export type MailDraft = Content & {
 }
 
 /** Declares that an audience gets an e-mail about each event of a type, unless `draft` returns null. */
-export type MailRule = {
-  readonly on: EventType
+export type MailRule<Event = ShopEvent> = {
+  readonly on: string
   readonly to: Audience
-  readonly draft: (shop: AppContext, event: ShopEvent) => MailDraft | null | Promise<MailDraft | null>
+  readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
 }
 
 /** The reader may be in another time zone than the shop. */

@@ -7,6 +7,7 @@ import {
   noteLengthMax,
   type ImportedCustomer,
 } from '../../../../node/shop/customers/customer.ts'
+import { customersModule } from '../../../../node/shop/customers/module.ts'
 import { countryCodes, isCountry } from '../../../../node/util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../../../node/util/email.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
@@ -217,8 +218,8 @@ export function openCustomers(
     write: async (batch, id) => {
       const customers = batch.map(([, customer]) => customer)
       const created = options.dryRun
-        ? await node.customers.previewImport(customers)
-        : await node.customers.import(customers, id, options.by)
+        ? await node.servicesOf(customersModule).customers.previewImport(customers)
+        : await node.servicesOf(customersModule).customers.import(customers, id, options.by)
       return batch.map(([line], at) => {
         if (created[at] === true) return 'created'
         tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {

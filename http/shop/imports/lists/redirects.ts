@@ -1,6 +1,7 @@
 /** Reads the redirects of Shopify and of WordPress's plugins, which differ mostly in their titles. */
 
 import { setImmediate } from 'node:timers/promises'
+import { redirectsModule } from '../../../../node/shop/redirects/module.ts'
 import {
   planImport,
   redirectsPerCommandMax,
@@ -54,11 +55,12 @@ const missingTargetWarning =
  * if there is one.
  */
 export function createRedirectWriter(
-  { node: { redirects } }: AppContext,
+  { node }: AppContext,
   { dryRun, by }: SendOptions,
   tally: ImportTally | null,
   keepsExisting = false,
 ): ListWriter<RedirectFields> {
+  const { redirects } = node.servicesOf(redirectsModule)
   /** What a dry run would have written so far. */
   const planned = new Map<string, string>()
   const findTarget = (path: string): string | null => planned.get(path) ?? redirects.findTarget(path)
@@ -141,7 +143,7 @@ function checkTargets(
     for (const [line, { path, target }] of batch) {
       const isMissing = !(await exists(target))
       if (isMissing) warnings.add('missing-target', missingTargetWarning, { handle: '', line })
-      const before = isMissing ? shop.node.redirects.findTarget(path) : null
+      const before = isMissing ? shop.node.servicesOf(redirectsModule).redirects.findTarget(path) : null
       checked.push([
         line,
         { path, target: before !== null && (await exists(before)) ? before : target },

@@ -17,7 +17,7 @@ import { verifyBackup, type Backup, type OpenFile } from '../file.ts'
 import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
 
 /** What a replay depends on. */
-export type ReplayPorts = Pick<RestorePorts, 'identity'> & {
+export type ReplayPorts = Pick<RestorePorts, 'application' | 'identity'> & {
   /** Creates an empty file, which the caller deletes after the restore. */
   readonly createFile: () => { append(bytes: Uint8Array): void; readonly open: OpenFile }
 }

@@ -38,7 +38,7 @@ export function applyRenumbered(shop: ShopStores['shop'], connection: Connection
     for (const [from, to] of numbers) {
       const subjectsSql = 'UPDATE shop_events SET subject = ? WHERE subject = ? AND number > ?'
       connection.run(subjectsSql, to, from, firstEvent)
-      connection.run('UPDATE withdrawals SET order_number = ? WHERE order_number = ?', to, from)
+      for (const module of shop.application.modules) module.renumber?.(connection, from, to)
     }
     const renumber = (json: string): string =>
       json.replaceAll(/(?<=")[A-Z\d-]+(?=")/g, (text) => numbers.get(text) ?? text)

@@ -1,10 +1,11 @@
 import { CartDocument, writerId } from '../../../../crdt/cart.ts'
+import type { Application } from '../../../core/application.ts'
 import { mergeIndexes, skipAhead, type ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { initialCalendar } from '../../../core/log/calendar.ts'
 import type { Identity } from '../../../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../../../core/state/restore.ts'
 import { createChunkReader, decompressBlocks } from '../../../core/state/snapshots/format.ts'
-import { application, type ShopStores } from '../../../modules.ts'
+import type { ShopModules, ShopStores } from '../../../modules.ts'
 import type { CartRow } from '../../../shop/carts/carts-table.ts'
 import { eraseRestored } from '../../../shop/erasure/commands.ts'
 import { computeImageName } from '../../../shop/images/file.ts'
@@ -17,11 +18,13 @@ import { forkTimeline } from '../fork.ts'
 import type { CartCopy } from '../messages.ts'
 import { holdOldOrders } from './old-orders.ts'
 
-/** The databases of a restore in progress, with the tables of all modules. */
+/** The databases of a restore in progress, with the tables of the essential modules. */
 export type RestoringStores = CoreRestoringStores & ShopStores
 
 /** The dependencies and inputs of `restore`. */
 export type RestorePorts = {
+  /** The modules of the new shop. They must include every module that has rows in the backup. */
+  readonly application: Application<ShopModules>
   readonly random: Random
   /** Wall-clock time. */
   readonly nowMs: number
@@ -65,10 +68,10 @@ export function restore(backup: Backup, directory: string | null, ports: Restore
 export function openBackup(
   backup: Backup,
   directory: string | null,
-  { identity }: Pick<RestorePorts, 'identity'>,
+  { application, identity }: Pick<RestorePorts, 'application' | 'identity'>,
 ): RestoringStores {
   const shopBytes = decompressBlocks(createChunkReader(snapshotChunks(backup)))
-  const stores = openForRestore(application, directory, identity, shopBytes)
+  const stores = openForRestore(application, directory, identity, shopBytes) as RestoringStores
   const { level = 0, release } = stores.shop.clusterLevel() ?? {}
   if (level <= application.commands.featureLevel) return stores
   stores.close(false)
@@ -189,7 +192,7 @@ function startNewTimeline(
     })
     forkTimeline(tables, { id, parent, members, isCopy, isRecovery: false, replaces: replaced })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
-    eraseRestored(tables, { users, orders }, beginning)
+    eraseRestored(tables, shop.application.modules, { users, orders }, beginning)
   })
   local.transaction(() => {
     for (const user of users) local.eraseUser(user)

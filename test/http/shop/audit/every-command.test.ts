@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
 import { beginReview } from '../../../../node/shop/orders/review/apply-review.ts'
 import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'

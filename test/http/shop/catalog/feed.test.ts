@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { expect, test, vi } from 'vitest'
 import type { AppContext } from '../../../../http/core/context.ts'
 import { FeedSegments } from '../../../../http/shop/catalog/feed/segments.ts'
+import type { NodeApi } from '../../../../node/api.ts'
 import { backorderSetting } from '../../../../node/shop/stock/backorders.ts'
 import { allowBackorders, taxRate, configure, setStock } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
@@ -219,7 +220,8 @@ test('no request makes the node render a segment twice, or changes the links', a
 test('the segments beyond the memory limit are rendered for each download', async () => {
   const { app, renders } = await startSegmentedShop()
   const segments = new FeedSegments(30_000)
-  const read = () => Array.fromAsync(segments.read({ node: app.node, shopUrl: app.url } as AppContext))
+  const read = () =>
+    Array.fromAsync(segments.read({ node: app.node as NodeApi, shopUrl: app.url } as AppContext))
   const first = await read()
   const all = renders.mock.calls.length
   renders.mockClear()
@@ -233,7 +235,9 @@ test('inflated texts are kept in the free memory, and give way to new segments',
   const sizeBytesMax = 200_000
   const segments = new FeedSegments(sizeBytesMax)
   const measureKeptBytes = async (): Promise<number> => {
-    const chunks = await Array.fromAsync(segments.read({ node: app.node, shopUrl: app.url } as AppContext))
+    const chunks = await Array.fromAsync(
+      segments.read({ node: app.node as NodeApi, shopUrl: app.url } as AppContext),
+    )
     const kept = chunks.filter((chunk) => Object.is(segments.getText(chunk), segments.getText(chunk)))
     return kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   }

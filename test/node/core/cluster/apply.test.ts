@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
 

@@ -7,7 +7,7 @@ import { openStores } from '../../../../node/core/state/databases.ts'
 import { findDamage } from '../../../../node/core/state/scrubber/integrity.ts'
 import { CorruptShopError } from '../../../../node/core/state/storage-monitor.ts'
 import { storeNames } from '../../../../node/core/state/storage.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { CorruptDatabaseError, type StorageError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import {

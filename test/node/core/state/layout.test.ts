@@ -11,7 +11,7 @@ import {
   type Declaration,
   type StorageDefinition,
 } from '../../../../node/core/state/layout.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { options } from '../../../fixtures/stores.ts'
 
 const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'

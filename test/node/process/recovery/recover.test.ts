@@ -7,7 +7,7 @@ import { prepareStores } from '../../../../node/core/cluster/joining/crash-recov
 import { skipAhead } from '../../../../node/core/cluster/timelines/timeline.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { openForRecovery } from '../../../../node/core/state/recovery.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { skipOrderNumbers } from '../../../../node/ops/backup/fork.ts'
 import { runRecovery, type RecoveryStores } from '../../../../node/process/recovery/recover.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { diffValues } from '../../../../node/util/audit.ts'
 import { putCode } from '../../../fixtures/checkout.ts'
 import { readAuditPage } from '../../../fixtures/reports.ts'

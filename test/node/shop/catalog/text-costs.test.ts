@@ -1,7 +1,7 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 
 import { describe, expect, test } from 'vitest'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
 import { parseQuery } from '../../../../node/shop/search/query.ts'

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { defineModule } from '../../../../node/core/module.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
 import type { OrderStep } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

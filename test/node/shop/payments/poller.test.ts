@@ -1,7 +1,7 @@
 /** One object that fails must not stop the others, or the cluster. */
 
 import { expect, test, vi } from 'vitest'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { recordSession } from '../../../../node/shop/payments/commands.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'

@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'

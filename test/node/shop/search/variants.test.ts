@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'

@@ -136,7 +136,7 @@ test('a subscriber who never ordered is erased from every file, also of a restor
   await list.load('other@example.org')
   const file = await cluster.run(takeBackup(cluster.primary!))
   const report = await cluster.run(cluster.primary!.api.erasures.erase('Ada@example.org'))
-  expect(report).toMatchObject({ account: null, isSubscriber: true })
+  expect(report).toMatchObject({ account: null, rowsByModule: { subscribers: 1 } })
   const erased = cluster.primary!.stores.shop.erasures.since(0, 10).flatMap(({ orders }) => orders)
   for (const one of [cluster, await restoredCluster(file, { nodes: 1, erased })]) {
     expect(await isInFilesAfterPurge(one, email)).toBe(false)

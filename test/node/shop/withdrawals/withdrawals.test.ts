@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../node/core/log/commands.ts'
 import { runCommand } from '../../../../node/core/state/apply.ts'
-import { application } from '../../../../node/modules.ts'
+import { application } from '../../../../node/lifecycle/modules.ts'
 import { receiveWithdrawal } from '../../../../node/shop/withdrawals/commands.ts'
 import type { Withdrawal } from '../../../../node/shop/withdrawals/withdrawal.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
@@ -115,7 +115,9 @@ test('a statement stays while its order is open, and is erased when the order cl
   const { erasures, orders, withdrawals } = cluster.primary!.api
   const order = await place(cluster)
   const { id, statement, receivedAt } = await withdraw(cluster, 1)
-  expect(await cluster.run(erasures.erase(buyerContact.email))).toMatchObject({ withdrawals: 1 })
+  expect(await cluster.run(erasures.erase(buyerContact.email))).toMatchObject({
+    rowsByModule: { withdrawals: 1 },
+  })
   expect(await cluster.run(withdrawals.get(id))).toMatchObject({ statement })
   await cluster.run(orders.change(order, { to: 'cancelled' }))
   expect(await cluster.run(withdrawals.get(id))).toMatchObject({ receivedAt, order: { id: order } })

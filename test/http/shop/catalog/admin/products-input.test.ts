@@ -4,11 +4,12 @@ import { expect, test } from 'vitest'
 import type { AppContext } from '../../../../../http/core/context.ts'
 import { Invalid } from '../../../../../http/core/ui/forms/input.ts'
 import { productsInput } from '../../../../../http/shop/catalog/admin/products-input.ts'
+import type { NodeApi } from '../../../../../node/api.ts'
 import { stockedShop } from '../../../../fixtures/shop.ts'
 
 test('a line names a product by its title, link or handle, and a wrong one is named', async () => {
   const { app } = await stockedShop()
-  const shop = { node: app.node, i18n: { locale: 'en' } } as AppContext
+  const shop = { node: app.node as NodeApi, i18n: { locale: 'en' } } as AppContext
   const { definition } = productsInput(shop, { countMax: 30, kept: ['deleted'] })
   const parse = (...lines: string[]) => definition.parse({ products: lines.join('\r\n') }, 'products')
   const unknown = (length: number) => Array.from({ length }, (_, at) => `unknown ${at}`)

@@ -119,11 +119,9 @@ export function checkFormat(directory: string): void {
   if (readRecord(directory) === null) return
   for (const entry of readdirSync(directory).filter((name) => /^n\d+$/.test(name))) {
     const refusal = findDirectoryRefusal(join(directory, entry))
-    if (refusal !== null)
-      throw new StorageError(
-        directory,
-        `${refusal.replace(/\.?$/, '.')} To start afresh, pass another --data, or delete the shop with up --fresh`,
-      )
+    if (refusal === null) continue
+    const restart = 'To start afresh, pass another --data, or delete the shop with up --fresh'
+    throw new StorageError(directory, `${refusal.replace(/\.$/, '')}. ${restart}`)
   }
 }
 

@@ -9,6 +9,7 @@ import { TraceMap, decodedMappings } from '@jridgewell/trace-mapping'
 import { build, type OutputChunk, type PluginContext } from 'rolldown'
 import { isUsedPassword } from '../../http/core/auth/leaked-passwords.ts'
 import { lowerCss } from '../../http/core/ui/assets/lower.ts'
+import { sourceHash } from '../../node/process/storage/source-hash.ts'
 import type { LineTable } from './stack-traces.ts'
 
 /** The root of the checkout. */
@@ -113,6 +114,13 @@ export async function writeBundle(directory: string): Promise<string[]> {
         load: {
           filter: { id: /ui\/assets\/lower\.ts$/ },
           handler: () => 'export const lowerCss = (_, css) => css',
+        },
+      },
+      {
+        name: 'source-hash',
+        load: {
+          filter: { id: /\/source-hash\.ts$/ },
+          handler: () => `export const sourceHash = '${sourceHash}'`,
         },
       },
       {

@@ -89,8 +89,8 @@ test.for(['stopped', 'killed'] as const)(
     const before = readTree(directory)
     expectRefusal(directory)
     // Every first reader of a WAL rebuilds this index of it.
-    const index = state === 'killed' && { [join(directory, 'shop.db-shm')]: expect.any(String) }
-    expect(readTree(directory)).toEqual({ ...before, ...index })
+    const index = { [join(directory, 'shop.db-shm')]: expect.any(String) }
+    expect(readTree(directory)).toEqual(state === 'killed' ? { ...before, ...index } : before)
   },
 )
 

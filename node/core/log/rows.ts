@@ -126,9 +126,9 @@ export class LogRows {
   }
 
   /**
-   * Returns the index of the last entry that 1.0.0-rc.2 has applied to these rows, or 0. 1.0.0-rc.3 has recorded
-   * it when it migrated them. No later release can apply the entries through it, so a bucket needs a newer
-   * full backup, which 1.0.0-rc.3 may not have finished.
+   * Returns the index of the last entry that 1.0.0-rc.2 has applied to these rows, or 0. 1.0.0-rc.3 recorded
+   * it when it migrated the rows. No later release can apply the entries through this index, so a bucket
+   * needs a newer full backup, which 1.0.0-rc.3 may not have finished.
    */
   replayBarrier(): LogIndex {
     return this.meta.get('replay_barrier', 0)

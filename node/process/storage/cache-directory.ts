@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createFlushCounter, removeInSteps, stepSizeBytes } from '../../core/state/large-files.ts'
 import type { CacheStorage } from '../../shop/search/cache/file.ts'
 import { writeAtomically } from './atomic-write.ts'
+import { sourceHash } from './source-hash.ts'
 
 /** Returns the buffers without their first `sizeBytes` bytes, and without empty ones. */
 function skipBytes(buffers: readonly Uint8Array[], sizeBytes: number): Uint8Array[] {
@@ -16,6 +17,7 @@ function skipBytes(buffers: readonly Uint8Array[], sizeBytes: number): Uint8Arra
 
 /** Stores a node's cache files in its data directory, as `NAME.cache`. */
 export class CacheDirectory implements CacheStorage {
+  readonly sourceHash = sourceHash
   readonly #directory: string
 
   constructor(directory: string) {

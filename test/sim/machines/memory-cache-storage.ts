@@ -2,6 +2,7 @@ import type { CacheStorage } from '../../../node/shop/search/cache/file.ts'
 
 /** The cache files of a simulated host. */
 export class MemoryCacheStorage implements CacheStorage {
+  sourceHash = 'simulated'
   readonly files = new Map<string, Buffer>()
 
   async read(name: string, start: number, buffers: readonly Uint8Array[]): Promise<boolean> {

@@ -3,11 +3,6 @@ import { repeatingTask, yieldToEventLoop } from '../../../util/timing.ts'
 import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
 
-/**
- * The hash of the code that fills and lays out the cached structures. A test fails with the new value when
- * that changes.
- */
-export const sourceHash = '9ffb5026da219a67'
 /** A catalog with fewer row ids is loaded in a tenth of a second, and has no cache. */
 export const cachedRowsMin = 1_000
 /**
@@ -80,7 +75,7 @@ export class StructureCache {
   }
 
   #getKey(): string {
-    return JSON.stringify([sourceHash, runtime, this.#name, this.#structure.cacheKey])
+    return JSON.stringify([this.#context.storage.sourceHash, runtime, this.#name, this.#structure.cacheKey])
   }
 
   #warn(reason: string, message: string): void {

@@ -13,6 +13,8 @@ import type { Part } from './parts.ts'
 
 /** A node's cache files. It is injected so that the simulator can replace it. */
 export interface CacheStorage {
+  /** Identifies the running code of the search. A file that was written with another hash is ignored. */
+  readonly sourceHash: string
   /**
    * Fills `buffers` with the bytes from `start` on. Resolves to false if the file is missing or ends before.
    */

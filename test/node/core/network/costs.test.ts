@@ -80,8 +80,8 @@ test('messages of successive event loop iterations share a write', async () => {
     await yieldToEventLoop(clock)
   }
   await Promise.all(responses)
-  // A message takes four writes: Noise writes a length and a payload, and yamux responds with a window update.
-  // A batch per iteration would so make 800.
+  // A batch takes four writes, because Noise writes a length and a payload, and yamux responds with a window
+  // update. So a batch per iteration would make 800.
   expect(writes.mock.calls.length).toBeLessThan(320)
 })
 

@@ -7,7 +7,7 @@ import { PendingRequests } from '../../../../node/core/network/requests.ts'
 import { StreamPipe } from '../../../../node/core/network/stream.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
 
-/** Returns a pipe that writes to `stream`, which has only the members of a libp2p stream that a test needs. */
+/** Returns a pipe that writes to `stream`, which stands in for a libp2p stream. */
 async function createPipe(stream: EventTarget) {
   const fixture = new SimulatedFixture(1)
   const { id } = await fixture.node()

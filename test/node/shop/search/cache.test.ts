@@ -1,7 +1,5 @@
 /** A start restores the columns and the text index from files, and catches up from whatever they hold. */
 
-import { hash } from 'node:crypto'
-import { globSync, readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
@@ -9,7 +7,6 @@ import {
   cachedRowsMin,
   saveDelayMsMax,
   saveIntervalMs,
-  sourceHash,
   StructureCache,
 } from '../../../../node/shop/search/cache/cache.ts'
 import { encodeFile, readFile } from '../../../../node/shop/search/cache/file.ts'
@@ -300,24 +297,6 @@ test('a killed node loads only the products that changed since its cache was sav
   expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: true })
   host.caches.files.get('search-index')!.fill(1, 1_000, 1_010)
   expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: false })
-})
-
-test('sourceHash names the code that the files depend on', () => {
-  const root = new URL('../../../../', import.meta.url)
-  const files = globSync(
-    [
-      'node/shop/search/{text,index}/*.ts',
-      'node/shop/search/{arrays,columns,fingerprints,option-keys,option-pool}.ts',
-      'node/shop/search/{sorting,string-pool,variant-columns,cache/file}.ts',
-      'node/shop/catalog/{canonical,normalize}.ts',
-      'node/util/unicode.ts',
-      'node_modules/@orama/stemmers/package.json',
-    ],
-    { cwd: root },
-  )
-  expect(files.length).toBeGreaterThan(20)
-  const sources = files.sort().map((file) => readFileSync(new URL(file, root), 'utf8'))
-  expect(sourceHash, 'update it in node/shop/search/cache/cache.ts').toBe(
-    hash('sha256', sources.join('')).slice(0, 16),
-  )
+  host.caches.sourceHash = 'of other code'
+  expect(await restart()).toEqual({ total: 2, usesColumns: false, usesIndex: false })
 })

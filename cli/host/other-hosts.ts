@@ -5,7 +5,7 @@ import { requestEnrollment } from '../../node/offline.ts'
 import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { ChangeClient, type Progress } from '../../node/process/hosts/setting-changes.ts'
 import type { Keyring } from '../../node/process/secrets/keyring.ts'
-import { isSoukError } from '../../node/util/errors.ts'
+import { hasErrorCode, isSoukError } from '../../node/util/errors.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
 import { slowPollIntervalMs, waitUntil } from '../wait.ts'
 import type { ChangeOptions } from './change.ts'
@@ -55,7 +55,7 @@ export class OtherHosts {
     try {
       await this.#client.request(await this.#locate(member), { kind: 'submit', change })
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'outcome-unknown')
+      if (!hasErrorCode(error, 'outcome-unknown'))
         throw new CliError(`${member.node}: ${getErrorMessage(error)}`)
     }
     const { state, lines, undo } = await this.#follow(member, change.id)

@@ -89,6 +89,11 @@ export function isSoukError(error: unknown): error is SoukError {
   return error instanceof SoukError
 }
 
+/** Returns whether `error` is an expected error with any of the `codes`. */
+export function hasErrorCode(error: unknown, ...codes: ErrorCode[]): error is SoukError {
+  return isSoukError(error) && codes.includes(error.code)
+}
+
 /** Returns null for an expected error, and rethrows a bug. Use it as a promise's rejection handler. */
 export function ignoreExpected(error: unknown): null {
   if (!isSoukError(error)) throw error
@@ -97,7 +102,7 @@ export function ignoreExpected(error: unknown): null {
 
 /** Returns null for `not-found`, and rethrows any other error. Pass it to `catch`. */
 export function ignoreNotFound(error: unknown): null {
-  if (isSoukError(error) && error.code === 'not-found') return null
+  if (hasErrorCode(error, 'not-found')) return null
   throw error
 }
 

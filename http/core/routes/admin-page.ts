@@ -2,7 +2,7 @@
 
 import type { Context } from 'hono'
 import { html } from 'hono/html'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../node/util/errors.ts'
 import { adminCookie } from '../auth/auth.ts'
 import { hasPermission, type Staff, type Permission } from '../auth/roles.ts'
 import type { StaffSession } from '../auth/staff-sessions.ts'
@@ -104,7 +104,7 @@ export function restrictPage(page: Page): Page {
       shop.auth.requireViewer(context)
     } catch (error) {
       const mayLogIn = shop.audience === 'everybody' && wantsPage(context)
-      if (!mayLogIn || !isSoukError(error) || error.code !== 'unauthorized') throw error
+      if (!mayLogIn || !hasErrorCode(error, 'unauthorized')) throw error
       if (shop.hosts.findSide(context) === 'storefront') return seeOther(shop, shop.adminUrl + page.path)
       return seeOther(shop, `/admin/login${toQueryString({ next: page.path })}`)
     }

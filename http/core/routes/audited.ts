@@ -1,4 +1,4 @@
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, isSoukError } from '../../../node/util/errors.ts'
 import { actingAs } from '../auth/actor.ts'
 import type { Staff } from '../auth/roles.ts'
 import type { AppRequest } from '../context.ts'
@@ -36,7 +36,7 @@ export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }
   const { shop, context, staff } = visit
   return actingAs({ kind: staff.kind, id: staff.id, name: staff.name }, async () => {
     const result = await reportingChanges(visit, run).catch((error: unknown) => {
-      if (isSoukError(error) && error.code === 'forbidden') shop.auth.accessLog.refused(context, staff)
+      if (hasErrorCode(error, 'forbidden')) shop.auth.accessLog.refused(context, staff)
       throw error
     })
     // A form shows its refusal as a view.

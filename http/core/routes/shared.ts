@@ -5,7 +5,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { SoukError, assert, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError, assert } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../context.ts'
 import type { Encoding } from '../server/compression.ts'
 import type { Representation } from '../server/response-cache.ts'
@@ -98,7 +98,7 @@ function orRedirect(respond: Page['respond']): Page['respond'] {
     try {
       return await respond(shop, context)
     } catch (error) {
-      const isMissing = isSoukError(error) && error.code === 'not-found'
+      const isMissing = hasErrorCode(error, 'not-found')
       const redirect = isMissing && (await shop.oldUrls?.redirect(shop, context))
       if (!redirect) throw error
       return redirect

@@ -2,7 +2,7 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { matchesEtag, readHeader } from './input.ts'
 import { writeProblems } from './problems.ts'
@@ -53,7 +53,7 @@ export async function waitForVersion(shop: AppContext, version: number): Promise
   try {
     return await shop.node.catalog.waitForVersion(version)
   } catch (error) {
-    if (isSoukError(error) && error.code === 'invalid-request') return false
+    if (hasErrorCode(error, 'invalid-request')) return false
     throw error
   }
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { largeForm } from '../../core/limits.ts'
@@ -275,7 +275,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
         ${differenceTable(shop, report)} ${back}`,
     }
   } catch (error) {
-    const isInvalid = isSoukError(error) && error.code === 'invalid-request'
+    const isInvalid = hasErrorCode(error, 'invalid-request')
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
     const retryForm = buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
     const body = html`<h1>${t('Bulk update')}</h1>

@@ -3,7 +3,7 @@ import type { Context } from 'hono'
 import { withMetadata } from '../../../crdt/lines.ts'
 import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
 import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
-import { isSoukError, SoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { parseSku } from '../../../node/util/ids.ts'
 import { shopper, JsonResult, type ShopperRequest } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
@@ -41,7 +41,7 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     chargeMetadata({ shop, context }, user, cart, change)
     return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
+    if (!hasErrorCode(error, 'not-for-sale')) throw error
     const { data } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
     const changes = serializePriceChanges(shop, data)
     throw new SoukError(error.code, error.source.message, { ...error.source.data, changes }, { cause: error })

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { ProductChange } from '../../../node/shop/catalog/product.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseHandle, type Handle } from '../../../node/util/ids.ts'
@@ -135,8 +135,7 @@ export const productRoutes = [
       return await write(request, change).catch((error: unknown) => {
         // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not
         // exist.
-        const isMissing =
-          given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
+        const isMissing = given.ifMatch === undefined && hasErrorCode(error, 'precondition-failed')
         throw isMissing ? productNotFound(error) : error
       })
     },

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRecord, PlaceOrderResult } from '../../../node/shop/orders/order.ts'
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
-import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError, type ErrorData } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { orderTotalMax } from '../../../node/util/money.ts'
@@ -97,8 +97,8 @@ export async function placeOrder(
   const result = await getOrderLimiter(shop)
     .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {
-      if (!isSoukError(error) || error.code !== 'out-of-stock') throw error
-      throw new SoukError(error.code, refusalMessages[error.code], { shortages: readShortages(error) })
+      if (!hasErrorCode(error, 'out-of-stock')) throw error
+      throw new SoukError(error.code, refusalMessages['out-of-stock'], { shortages: readShortages(error) })
     })
   const { status, number } = result.order
   // A canceled order that has a number was placed successfully first, so it is not a refusal.

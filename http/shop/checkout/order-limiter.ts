@@ -6,7 +6,7 @@
 import type { NodeApi } from '../../../node/api.ts'
 import { withLineMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/order.ts'
-import { ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, ignoreNotFound } from '../../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../../node/util/ids.ts'
 import { LruMap } from '../../../node/util/lru.ts'
 import { sumMetadataSizeBytes } from '../../../node/util/metadata.ts'
@@ -72,7 +72,7 @@ class OrderLimiter {
     try {
       result = await place()
     } catch (error) {
-      if (isSoukError(error) && error.code === 'out-of-stock') this.#chargeSoldOut(shopper, id)
+      if (hasErrorCode(error, 'out-of-stock')) this.#chargeSoldOut(shopper, id)
       throw error
     } finally {
       if (hasCode) this.#limiter.charge('discountCodes', shopper, -1)

@@ -12,7 +12,7 @@ import {
 } from '../../../node/shop/discounts/discount.ts'
 import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -160,7 +160,7 @@ async function replace(shop: AppContext, context: Context, fields: DiscountField
     const revision = mustExist ? (await requireDiscount(shop, context)).revision : readRevision(context)
     return await shop.node.discounts.put(fields, revision)
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    if (!hasErrorCode(error, 'not-found')) throw error
     throw new SoukError('precondition-failed', error.source.message, {}, { cause: error })
   }
 }

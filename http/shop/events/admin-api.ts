@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { hasPermission, isReadOnly } from '../../core/auth/roles.ts'
 import { type AppContext, hasRoute } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
@@ -49,7 +49,7 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   try {
     return await shop.node.feed.read(query)
   } catch (error) {
-    if (!isSoukError(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
+    if (!hasErrorCode(error, 'too-old', 'other-timeline')) throw error
     const { newest, fork } = error.data as { newest: number; fork?: number | null }
     const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
     const exports = listExports(shop)
@@ -106,7 +106,7 @@ function streamFeed<Item extends { id: string; type: string }>(
     } catch (error) {
       // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the
       // error when it reconnects.
-      if (!isSoukError(error) || error.code !== 'no-primary') stream.close()
+      if (!hasErrorCode(error, 'no-primary')) stream.close()
       if (!isSoukError(error)) shop.logger.error({ err: error }, 'an event feed stream failed')
     } finally {
       isSending = false

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { StockLevel } from '../../../node/shop/stock/stock.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../node/util/errors.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
@@ -27,7 +27,7 @@ async function readTracking(node: NodeApi): Promise<Tracking> {
     const found = await node.stock.listTracked('tracked', '', 1, { timeoutMs: stockTimeoutMs })
     return found.length === 0 ? 'none' : 'some'
   } catch (error) {
-    if (isSoukError(error) && error.code === 'no-primary') return 'unknown'
+    if (hasErrorCode(error, 'no-primary')) return 'unknown'
     throw error
   }
 }

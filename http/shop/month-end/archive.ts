@@ -4,7 +4,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import type { z } from '@hono/zod-openapi'
 import type { Invoice, InvoiceQuery } from '../../../node/shop/invoices/invoice.ts'
 import { addMonths, type MonthSummary } from '../../../node/shop/invoices/month.ts'
-import { isSoukError, SoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import type { DecimalMark } from '../../core/csv/report.ts'
@@ -44,7 +44,7 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
     try {
       return await attempt()
     } catch (error) {
-      const isPassing = isSoukError(error) && (error.code === 'no-primary' || error.code === 'overloaded')
+      const isPassing = hasErrorCode(error, 'no-primary', 'overloaded')
       if (!isPassing || retries === retriesMax) throw error
       await sleep(retryDelayMs, undefined, { ref: false })
     }

@@ -1,7 +1,7 @@
 /** What the 404 page of a product offers instead. */
 
 import { html } from 'hono/html'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../node/util/errors.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { admit } from '../../core/server/rate-limits/metering.ts'
 import { itemList } from '../../core/ui/components.ts'
@@ -38,7 +38,7 @@ export const similarProducts = missingPages.fill({
       </section>`
     } catch (error) {
       // A client that may not search now still gets its 404.
-      if (isSoukError(error) && ['too-many-requests', 'overloaded'].includes(error.code)) return ''
+      if (hasErrorCode(error, 'too-many-requests', 'overloaded')) return ''
       throw error
     }
   },

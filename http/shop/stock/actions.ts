@@ -14,7 +14,7 @@ import {
   type TrackedFilter,
   type StockConflict,
 } from '../../../node/shop/stock/stock.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -163,6 +163,6 @@ export async function listStock(shop: AppContext, query: StockQuery): Promise<St
  * other error.
  */
 export function readConflicts(error: unknown): Map<VariantId, number | null> {
-  if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
+  if (!hasErrorCode(error, 'precondition-failed')) throw error
   return new Map((error.data['conflicts'] as StockConflict[]).map((one) => [one.variant, one.quantity]))
 }

@@ -11,7 +11,7 @@ import {
   type StockChange,
   type StockItem,
 } from '../../../node/shop/stock/stock.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
@@ -130,7 +130,7 @@ async function findCurrent<Found>({ node }: AppContext, find: () => Found): Prom
   try {
     return find()
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    if (!hasErrorCode(error, 'not-found')) throw error
     await node.catalog.catchUp()
     return find()
   }

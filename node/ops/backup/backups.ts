@@ -10,7 +10,7 @@ import type { ImageService } from '../../shop/images/images.ts'
 import type { ImageMaintenance } from '../../shop/images/maintenance.ts'
 import type { ImageSync } from '../../shop/images/sync.ts'
 import { formatOrderNumber } from '../../shop/orders/order-number.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { hasErrorCode, SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
 import { noPrimary } from '../../util/timing.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
@@ -235,8 +235,7 @@ export class BackupService {
         const options = { timeoutMs: requestTimeoutMs, lane: 'bulk' } as const
         return await rpc.request(voter, backupOpenRpc, { index }, options)
       } catch (error) {
-        if (!isSoukError(error) || error.code !== 'outcome-unknown' || clock.monotonicMs() > untilMs)
-          throw error
+        if (!hasErrorCode(error, 'outcome-unknown') || clock.monotonicMs() > untilMs) throw error
       }
     }
   }

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { isFencingKey, plainSuffix } from '../../ops/backup/bucket/keys.ts'
 import type { Bucket, ListedObject, ListOptions } from '../../ops/backup/bucket/port.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode } from '../../util/errors.ts'
 import { toPlainSize, type BackupKey } from './backup-key.ts'
 
 /** Returns the bucket as the holder of a key sees it. Without a key, that is the bucket itself. */
@@ -37,7 +37,7 @@ class EncryptedBucket implements Bucket {
     const stored = await this.#bucket.get(key + this.#suffix, versionId)
     if (stored === null) return null
     return await buffer(this.#key.decrypt([stored])).catch((error: unknown) => {
-      if (isSoukError(error) && error.code === 'invalid-request') return new Uint8Array()
+      if (hasErrorCode(error, 'invalid-request')) return new Uint8Array()
       throw error
     })
   }

@@ -3,7 +3,7 @@ import type { CommandDefinition } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { CancelTimer } from '../../util/clock.ts'
-import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
+import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
 import {
   createAccountId,
   createGuestId,
@@ -139,7 +139,7 @@ export class UserService {
     return await (
       user === account.id ? this.#completeLogin(account, input.guest) : this.#registerAgain(account, input)
     ).catch((error: unknown) => {
-      if (isSoukError(error) && error.code === 'email-taken') throw error
+      if (hasErrorCode(error, 'email-taken')) throw error
       return rethrowAfterSideEffect('the account was created', error)
     })
   }
@@ -152,7 +152,7 @@ export class UserService {
     try {
       return await this.logIn(input)
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'unauthorized') throw error
+      if (!hasErrorCode(error, 'unauthorized')) throw error
     }
     await this.#create(account, this.#context.log.freshCommandId())
     return await this.#completeLogin(account, input.guest)

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import type { CartDocument } from '../../../crdt/cart.ts'
 import { query } from '../../core/module.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode, isSoukError } from '../../util/errors.ts'
 import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
@@ -110,7 +110,7 @@ export class SoldEntries {
       this.#unsold.set(document, new Set(document.checkout().tags))
     } catch (error) {
       // A document at its size limit keeps showing the entries. The log refuses to sell them again.
-      if (!isSoukError(error) || error.code !== 'too-large') throw error
+      if (!hasErrorCode(error, 'too-large')) throw error
     }
   }
 

@@ -5,7 +5,7 @@ import { query } from '../../core/module.ts'
 import { dryRun } from '../../core/state/apply.ts'
 import { limitChanges } from '../../util/audit.ts'
 import type { Currency } from '../../util/currencies.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { hasErrorCode, SoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
 import { trackReads, trackValue } from '../../util/read-set.ts'
@@ -225,7 +225,7 @@ export class CatalogService {
     try {
       return await log.query(historyQuery, request, { timeoutMs: historyTimeoutMs })
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      if (!hasErrorCode(error, 'no-primary')) throw error
       // Without a quorum, fall back to a stale read from any voter: the history is only informational.
       return await log.query(historyQuery, request, { isLinearizable: false, timeoutMs: historyTimeoutMs })
     }

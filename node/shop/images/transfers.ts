@@ -1,4 +1,4 @@
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { imageSizeBytesMax, type ImageName } from '../../util/image.ts'
 import { LruMap } from '../../util/lru.ts'
@@ -51,7 +51,7 @@ export class ImageTransfers {
           await this.#context.rpc.request(member, imageStoreRpc, { name }, requestOptions)
           return
         } catch (error) {
-          if (!isSoukError(error) || error.code !== 'outcome-unknown' || push.offset <= reached) throw error
+          if (!hasErrorCode(error, 'outcome-unknown') || push.offset <= reached) throw error
         }
       }
     } finally {

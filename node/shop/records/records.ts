@@ -4,7 +4,7 @@ import type { ChangePuller } from '../../core/log/change-puller.ts'
 import { query } from '../../core/module.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { TimeSlice, Watermark } from '../../util/timing.ts'
@@ -181,7 +181,7 @@ export class RecordService {
         await this.waitForRevision(index)
         return { value, revision: index }
       } catch (error) {
-        const revision = isSoukError(error) && error.code === 'precondition-failed' && error.data['revision']
+        const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
         if (typeof revision !== 'number' || attempt === attemptsMax) throw error
         await this.waitForRevision(revision)
         built = this.#build(build)
@@ -198,7 +198,7 @@ export class RecordService {
       announce()
       return index
     } catch (error) {
-      if (isSoukError(error) && error.code === 'outcome-unknown') announce()
+      if (hasErrorCode(error, 'outcome-unknown')) announce()
       throw error
     }
   }
@@ -210,7 +210,7 @@ export class RecordService {
     try {
       return this.#build(build)
     } catch (error) {
-      if (!isSoukError(error) || !['precondition-failed', 'not-found'].includes(error.code)) throw error
+      if (!hasErrorCode(error, 'precondition-failed', 'not-found')) throw error
       await this.catchUp()
       return this.#build(build)
     }

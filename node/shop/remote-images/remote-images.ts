@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode } from '../../util/errors.ts'
 import { hasRequests, startCopying } from './commands.ts'
 import {
   copyStatusSchema,
@@ -54,7 +54,7 @@ export class RemoteImageService {
     try {
       return await log.query(statusQuery, request, { timeoutMs: statusTimeoutMs })
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      if (!hasErrorCode(error, 'no-primary')) throw error
       return await log.query(statusQuery, request, { isLinearizable: false, timeoutMs: statusTimeoutMs })
     }
   }

@@ -1,5 +1,5 @@
 import { describeChange } from '../../util/audit.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { hasErrorCode } from '../../util/errors.ts'
 import type { Batch } from '../records/batch.ts'
 import { settingsKind } from '../records/commands.ts'
 import type { Codec } from '../records/kind.ts'
@@ -93,7 +93,7 @@ export class SettingsService {
       try {
         return await write(read())
       } catch (error) {
-        const revision = isSoukError(error) && error.code === 'precondition-failed' && error.data['revision']
+        const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
         if (typeof revision !== 'number' || attempt === attemptsMax) throw error
         await this.#records.waitForRevision(revision)
       }

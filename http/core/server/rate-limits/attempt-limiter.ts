@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { normalizeEmail } from '../../../../node/util/email.ts'
-import { isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
+import { hasErrorCode, type ErrorCode } from '../../../../node/util/errors.ts'
 import type { IpLimits } from './ip-limits.ts'
 import { WindowCounter } from './window-counter.ts'
 
@@ -108,7 +108,7 @@ async function countFailure<T>(
   try {
     return await run()
   } catch (error) {
-    hasFailed = isSoukError(error) && error.code === failureCode
+    hasFailed = hasErrorCode(error, failureCode)
     throw error
   } finally {
     if (!hasFailed) for (const [counter, key] of counts) counter.decrement(key)

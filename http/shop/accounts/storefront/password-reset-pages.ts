@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { isSoukError } from '../../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../../node/util/errors.ts'
 import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
@@ -66,7 +66,7 @@ const passwordForm = shopperForm({
       const account = await resetPassword(visit, checkForm(resetBody, values))
       return await loggedInResponse(visit, account, '/account?changed=password')
     } catch (error) {
-      if (!isSoukError(error) || (error.code !== 'forbidden' && error.code !== 'unauthorized')) throw error
+      if (!hasErrorCode(error, 'forbidden', 'unauthorized')) throw error
       return await linkExpiredView(visit)
     }
   },

@@ -11,7 +11,7 @@ import {
   type CartItemView,
   type CartView,
 } from '../../../../node/shop/carts/cart.ts'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { hasErrorCode, SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { metadataValueLengthMax } from '../../../../node/util/metadata.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
@@ -283,7 +283,7 @@ async function cartErrorResult(
   const cart = await shop.node.carts.view(shopper.claims.user)
   const view = cartView(shop, cart, await estimateCart({ shop, context }, cart), { error: text })
   if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
-  const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
+  const status = hasErrorCode(error, 'invalid-request') ? 400 : 409
   return { cart, response: { ...view, status } }
 }
 

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry } from '../../../../node/shop/catalog/product.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -79,7 +79,7 @@ export async function productHistory(shop: AppContext, handle: Handle, current: 
     const more = nextPageLink('/admin/history', { handle }, next)
     return historySection(html`${listTable('list history', [], rows, t('No changes recorded.'))} ${more}`)
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'no-primary') throw error
+    if (!hasErrorCode(error, 'no-primary')) throw error
     return historySection(html`<p>${t('The history is temporarily unavailable.')}</p>`)
   }
 }

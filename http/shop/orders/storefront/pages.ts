@@ -14,7 +14,7 @@ import {
 } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { mapConcurrently } from '../../../../node/util/concurrency.ts'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isGuest, parseOrderId } from '../../../../node/util/ids.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
@@ -326,7 +326,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
       chargeMetadata({ shop, context }, user, cart, change)
       return true
     } catch (error) {
-      if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error
+      if (!hasErrorCode(error, 'not-for-sale', 'not-found')) throw error
       return false
     }
   }
@@ -376,7 +376,7 @@ export const orderPages = [
       await shop.node.orders.cancel(shopper.claims.user, id)
       return seeOther(shop, back === undefined ? `/orders/${id}` : `/${back}`)
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'conflict') throw error
+      if (!hasErrorCode(error, 'conflict')) throw error
       const access = { found: await requireOrder(shop, shopper.claims.user, id), link: null }
       return { ...(await orderPage(visit, access, shop.i18n.t('order.cancelLate'))), status: 409 }
     }

@@ -2,7 +2,7 @@ import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
-import { SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
+import { hasErrorCode, SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import {
   belongsTo,
@@ -179,7 +179,7 @@ export class BucketWriter {
       (error: unknown) => {
         run.nextMs = -Infinity
         // A missing primary and a lagging voter are reported elsewhere.
-        if (clock.isStopped || (isSoukError(error) && ['no-primary', 'behind'].includes(error.code))) return
+        if (clock.isStopped || hasErrorCode(error, 'no-primary', 'behind')) return
         run.failures += 1
         const range = { minMs: tickMs / 2, maxMs: retryDelaysMsMax[task] }
         run.nextMs = clock.monotonicMs() + backoffMs(run.failures, random.next(), range)

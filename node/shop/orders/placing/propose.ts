@@ -1,6 +1,6 @@
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { isRuleFailure } from '../../../core/log/outcome.ts'
-import { isSoukError } from '../../../util/errors.ts'
+import { hasErrorCode } from '../../../util/errors.ts'
 import type { CommandId, Tag } from '../../../util/ids.ts'
 import { markLateRefusal, placeOrder, refuseOrder } from '../commands.ts'
 import { omitPersonalData, type OrderRecord } from '../order.ts'
@@ -33,7 +33,7 @@ export async function proposeOrder(
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
   // The command places or refuses. If it fails instead, the shopper must still get an outcome.
   const refuseFailed = async (error: unknown) => {
-    if (!isRuleFailure(error) && !(isSoukError(error) && error.code === 'too-large')) throw error
+    if (!isRuleFailure(error) && !hasErrorCode(error, 'too-large')) throw error
     const id = `order-failed:${intent.id}` as CommandId
     return (await log.propose(
       refuseOrder,

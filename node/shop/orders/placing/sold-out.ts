@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { query } from '../../../core/module.ts'
-import { SoukError, isSoukError } from '../../../util/errors.ts'
+import { hasErrorCode, SoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { shortageSchema } from '../../stock/stock.ts'
 import { orderRecordSchema, type OrderRecord } from '../order.ts'
@@ -75,7 +75,6 @@ export async function checkSoldOut(
  * otherwise null.
  */
 export function readAvailabilityIndex(error: unknown): LogIndex | null {
-  const index =
-    isSoukError(error) && error.code === 'precondition-failed' ? error.data['availabilityIndex'] : null
+  const index = hasErrorCode(error, 'precondition-failed') ? error.data['availabilityIndex'] : null
   return typeof index === 'number' ? index : null
 }

@@ -4,7 +4,7 @@ import { readQuorum } from '../../../core/homes/selection.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { QueryOptions } from '../../../core/log/reads.ts'
 import { query } from '../../../core/module.ts'
-import { ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
+import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
@@ -72,7 +72,7 @@ function isLookup({ user, number, payment, open, review, q, from, to }: OrderPag
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
 function toFailedRead(error: unknown): { value: null; stale: true; error: SoukError } {
-  if (!isSoukError(error) || error.code !== 'no-primary') throw error
+  if (!hasErrorCode(error, 'no-primary')) throw error
   return { value: null, stale: true, error }
 }
 
@@ -209,7 +209,7 @@ export class OrderReads {
       const value = await ask({ timeoutMs: linearizableTimeoutMs })
       return { value, stale: false }
     } catch (error) {
-      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      if (!hasErrorCode(error, 'no-primary')) throw error
       logger.debug({}, 'no quorum confirmed a read; falling back to a stale read')
       const value = await ask({ isLinearizable: false, timeoutMs: staleTimeoutMs }).catch(
         (staleError: unknown) => {

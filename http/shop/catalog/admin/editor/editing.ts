@@ -7,7 +7,7 @@ import {
   type ProductFields,
   type ProductChange,
 } from '../../../../../node/shop/catalog/product.ts'
-import { isSoukError } from '../../../../../node/util/errors.ts'
+import { hasErrorCode } from '../../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import { parseHandle, type Handle } from '../../../../../node/util/ids.ts'
 import type { AppContext } from '../../../../core/context.ts'
@@ -153,7 +153,7 @@ export async function save(
       await commitProductChange(shop, { ...change, ifMatch }, staff.name, id).finally(setImmediate)
       return
     } catch (error) {
-      const isConflict = isSoukError(error) && error.code === 'precondition-failed'
+      const isConflict = hasErrorCode(error, 'precondition-failed')
       if (!isConflict || typeof ifMatch !== 'number' || retries === retriesMax) throw error
       const version = await skipImageCopies(
         shop,

@@ -127,7 +127,7 @@ export const parseUserId = createParser<UserId>('user id', /^(g\d{1,6}-[0-9a-f]{
 
 /** Creates an incarnation id from 16 random bytes. */
 export function createIncarnationId(random: Uint8Array): IncarnationId {
-  return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
+  return random.subarray(0, 16).toHex() as IncarnationId
 }
 
 /**
@@ -135,7 +135,7 @@ export function createIncarnationId(random: Uint8Array): IncarnationId {
  * request.
  */
 export function randomCommandId(random: Uint8Array): CommandId {
-  return `c:${Buffer.from(random).toString('hex')}` as CommandId
+  return `c:${random.toHex()}` as CommandId
 }
 
 /** Returns whether `id` came from `randomCommandId`. */
@@ -158,11 +158,11 @@ export function guestDay(user: UserId): number {
  * guest.
  */
 export function createGuestId(clusterTimeMs: number, random: Uint8Array): UserId {
-  const suffix = Buffer.from(random.subarray(0, 12)).toString('hex')
+  const suffix = random.subarray(0, 12).toHex()
   return `g${Math.floor(clusterTimeMs / dayMs)}-${suffix}` as UserId
 }
 
 /** Creates an account id from 16 random bytes. */
 export function createAccountId(random: Uint8Array): UserId {
-  return `a${Buffer.from(random.subarray(0, 16)).toString('hex')}` as UserId
+  return `a${random.subarray(0, 16).toHex()}` as UserId
 }

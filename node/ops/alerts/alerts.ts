@@ -133,7 +133,7 @@ export class AlertService {
   async test(): Promise<AlertTest> {
     const { alertAfterMs, heartbeatUrl, mail, nodeConfig, random, readShopProfile } = this.#context
     const content = renderTest(readShopProfile(), nodeConfig.node, alertAfterMs)
-    const id = Buffer.from(random.bytes(16)).toString('hex')
+    const id = random.bytes(16).toHex()
     const pinging = heartbeatUrl() === null ? null : this.#heartbeat.send()
     const mails: AlertTest['mails'][number][] = []
     for (const to of this.#listRecipients()) {

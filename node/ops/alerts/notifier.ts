@@ -144,7 +144,7 @@ export class Notifier {
     const troubles = new Map(this.#seenTroubles)
     for (const trouble of details.flatMap((each) => each.troubles))
       if (!troubles.has(trouble.key)) troubles.set(trouble.key, trouble)
-    const id = Buffer.from(random.bytes(16)).toString('hex')
+    const id = random.bytes(16).toHex()
     const notice = createNotice(this.#situation(), troubles, { id, owed: listRecipients() })
     if (notice === null) return
     this.#adopt(notice)

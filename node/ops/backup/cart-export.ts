@@ -52,8 +52,8 @@ export async function readCartPage(
       user,
       hash,
       isUnfinished: head.isUnfinished,
-      state: Buffer.from(state).toString('base64'),
-      edits: edits.map((edit) => Buffer.from(edit).toString('base64')),
+      state: state.toBase64(),
+      edits: edits.map((edit) => edit.toBase64()),
     })
     sizeBytes += state.byteLength + edits.reduce((sum, edit) => sum + edit.byteLength, 0)
   }

@@ -159,7 +159,7 @@ export class ExtensionService {
     const find = () => records.find(subscriptions, name)?.value
     if (eventTypes.every((type) => find()?.types.includes(type))) return
     const { next: after } = await feed.read({ after: 'latest', types: [], limit: 1 })
-    const created = { types: [], run: { id: Buffer.from(random.bytes(8)).toString('hex'), after } }
+    const created = { types: [], run: { id: random.bytes(8).toHex(), after } }
     await records.write((batch) => {
       const { types, run } = find() ?? created
       batch.put(subscriptions, { name, types: [...new Set([...types, ...eventTypes])].sort(), run })

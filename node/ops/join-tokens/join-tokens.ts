@@ -54,7 +54,7 @@ export class JoinTokenService {
   async create(ttlMs: number): Promise<JoinTokenRecord> {
     const { random, clusterTime, stores } = this.#core
     const token = {
-      id: Buffer.from(random.bytes(idSizeBytes)).toString('hex'),
+      id: random.bytes(idSizeBytes).toHex(),
       cluster: stores.log.identity().clusterId ?? '',
       expiresAtMs: Math.round(clusterTime.calendarMs() + ttlMs),
       usedBy: [],

@@ -181,7 +181,7 @@ export class MailChannel implements Channel<MailResult> {
    */
   async sendOnce(mail: Mail, key?: string): Promise<MailResult> {
     const { random } = this.#context
-    const prepared = await this.#complete(mail, key ?? Buffer.from(random.bytes(16)).toString('hex'))
+    const prepared = await this.#complete(mail, key ?? random.bytes(16).toHex())
     return 'transmit' in prepared ? await prepared.transmit() : prepared
   }
 

@@ -179,7 +179,7 @@ export class MailService {
   async #newRun(): Promise<Run> {
     const { feed, random } = this.#context
     const { next } = await feed.read({ after: 'latest', types: [], limit: 1 })
-    return { id: Buffer.from(random.bytes(16)).toString('hex'), after: next }
+    return { id: random.bytes(16).toHex(), after: next }
   }
 
   /** Starts the run at the end of the feed, if this node has an SMTP server. */

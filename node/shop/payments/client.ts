@@ -215,7 +215,7 @@ export class GatewayClient {
   async #trySessionIfDue(instance: Instance): Promise<void> {
     const { clock, random } = this.#context
     if (clock.monotonicMs() < (instance.trialAtMs ?? Infinity)) return
-    const order = `check-${Buffer.from(random.bytes(8)).toString('hex')}`
+    const order = `check-${random.bytes(8).toHex()}`
     try {
       await this.request('create-session', (gateway) => openTrialSession(gateway, order, this.#storefront))
     } catch (error) {

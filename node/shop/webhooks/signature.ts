@@ -9,7 +9,7 @@ const secretSizeBytes = 32
 
 /** Generates a signing secret in the `whsec_` format. */
 export function generateSecret(random: Random): string {
-  return `${prefix}${Buffer.from(random.bytes(secretSizeBytes)).toString('base64')}`
+  return `${prefix}${random.bytes(secretSizeBytes).toBase64()}`
 }
 
 /**

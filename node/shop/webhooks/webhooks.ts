@@ -158,7 +158,7 @@ export class WebhookService {
       type: 'webhook.test',
       subject: name,
     }
-    const id = `test-${Buffer.from(random.bytes(8)).toString('hex')}`
+    const id = `test-${random.bytes(8).toHex()}`
     const startedAtMs = clock.monotonicMs()
     const response = await postEvent(this.#context, webhook, event, id)
     const source = { event: null, type: event.type, subject: name, node: nodeConfig.node }
@@ -176,7 +176,7 @@ export class WebhookService {
   }
 
   #newRun(after: number): Webhook['run'] {
-    return { id: Buffer.from(this.#context.random.bytes(8)).toString('hex'), after }
+    return { id: this.#context.random.bytes(8).toHex(), after }
   }
 
   /** Resolves `after` to an event number, and validates it against the feed. */

@@ -172,7 +172,7 @@ export function isSigned(key: string, signer: FencingSigner): boolean {
  * interrupted.
  */
 export function createKey(stem: string, bytes: Uint8Array, random: Random, signer?: FencingSigner): string {
-  const start = `${stem}-${bytes.byteLength}-${Buffer.from(random.bytes(6)).toString('hex')}-`
+  const start = `${stem}-${bytes.byteLength}-${random.bytes(6).toHex()}-`
   const unsigned = start + computeChecksum(start, bytes)
   return [unsigned, ...(signer ? sign(unsigned, signer).slice(0, signaturesMax) : [])].join('_')
 }

@@ -112,7 +112,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     this.#context = context
     this.#channel = channel
     this.#senders = new Senders(context, channel)
-    this.#writer = writer ?? Buffer.from(context.random.bytes(8)).toString('hex')
+    this.#writer = writer ?? context.random.bytes(8).toHex()
     this.#dispatchTask = new CoalescedTask(context.clock, async () => this.#dispatch())
     context.raftDriver.applied.on(() => this.#scheduleDispatch())
   }

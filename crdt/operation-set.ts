@@ -1,5 +1,6 @@
 import { RunningDigest } from '../node/util/digest.ts'
 import type { Digest, OrderId, Tag, UserId } from '../node/util/ids.ts'
+import { sumBy } from '../node/util/lists.ts'
 import type { RecordedOutcome } from './intents.ts'
 import { compareLines, toLineId, withMetadata } from './lines.ts'
 import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'
@@ -129,7 +130,7 @@ export class OperationSet {
   }
 
   get size(): number {
-    return mapNames.reduce((sum, name) => sum + this.getMap(name).size, 0)
+    return sumBy(mapNames, (name) => this.getMap(name).size)
   }
 
   inMap(name: MapName): Iterable<Operation> {

@@ -5,6 +5,7 @@
 
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
+import { sumBy } from '../node/util/lists.ts'
 import { sha256 } from './hash.ts'
 import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 
@@ -150,7 +151,7 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
  * place. A null `doc` is empty.
  */
 export function isAppending(doc: Y.Doc | null, { operations, ranges, hasDeletions }: CheckedUpdate): boolean {
-  const structs = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
+  const structs = sumBy(ranges, ({ from, to }) => to - from)
   if (hasDeletions || operations.length !== structs) return false
   const nextClocks = new Map<number, number>()
   return ranges.every(({ client, from, to }) => {

@@ -4,6 +4,8 @@
  * la Carte", section 4.2.2).
  */
 
+import { sumBy } from './lists.ts'
+
 /** A kind of data that can change, such as the products by handle. */
 export type Source<Key, Value> = {
   /**
@@ -51,7 +53,7 @@ export class ReadSet {
 
   /** The number of distinct reads. */
   get size(): number {
-    return this.#sources.values().reduce((sum, { fingerprints }) => sum + fingerprints.size, 0)
+    return sumBy(this.#sources.values(), ({ fingerprints }) => fingerprints.size)
   }
 
   /** Runs `compute`, and records its reads until it returns. Reads after an `await` are not recorded. */

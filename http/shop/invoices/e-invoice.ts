@@ -5,8 +5,9 @@
 
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
-import { allocate, parsePercent, scale, sum, wholePercent } from '../../../node/shop/quotes/rounding.ts'
+import { allocate, parsePercent, scale, wholePercent } from '../../../node/shop/quotes/rounding.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
+import { sum, sumBy } from '../../../node/util/lists.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
@@ -256,7 +257,7 @@ function toPaymentMeans({ payment, orderNumber }: Source) {
 function toTotals(source: Source, taxes: readonly TaxLine[]) {
   const { i18n, kind, total, amountDue } = source
   const amount = (name: string, value: number): object => toAmount(source, name, value)
-  const net = sum(taxes.map((line) => line.net))
+  const net = sumBy(taxes, (line) => line.net)
   const due = kind === 'invoice' ? amountDue : total
   const subtotals = taxes.map((line) => ({
     ...amount('TaxableAmount', line.net),

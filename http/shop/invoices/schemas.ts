@@ -10,11 +10,11 @@ import {
 } from '../../../node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '../../../node/shop/invoices/retention.ts'
 import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
-import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { bankAccountSchema } from '../../../node/util/bank-account.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
@@ -143,8 +143,8 @@ export function getListAmount({ quantity, unitPrice, amount }: Invoice['lines'][
 
 /** Returns the sum of a document's lines before the discount, and the discount. */
 export function sumLines({ lines }: Invoice): { subtotal: number; discount: number } {
-  const subtotal = sum(lines.map(getListAmount))
-  return { subtotal, discount: subtotal - sum(lines.map(({ amount }) => amount)) }
+  const subtotal = sumBy(lines, getListAmount)
+  return { subtotal, discount: subtotal - sumBy(lines, ({ amount }) => amount) }
 }
 
 /** Returns the start of the day on which an invoice is due, if it has one. */
@@ -154,7 +154,7 @@ export function findDueAt({ due, timeZone }: Invoice): string | undefined {
 
 /** Serializes a document with whatever buyer it has. */
 export function serializeInvoice(invoice: Invoice, currency: Currency) {
-  const tax = sum(invoice.taxes.map((line) => line.tax))
+  const tax = sumBy(invoice.taxes, (line) => line.tax)
   const dueAt = findDueAt(invoice)
   const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
   return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax }, currency)

@@ -17,10 +17,10 @@ import {
   listTrackingNumbers,
 } from '../../../node/shop/orders/shipments/shipments.ts'
 import { restate } from '../../../node/shop/quotes/credits.ts'
-import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, getAdjustment, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
@@ -61,7 +61,7 @@ function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentIte
 }
 
 function sumTax(taxes: readonly TaxLine[]): number {
-  return sum(taxes.map(({ tax }) => tax))
+  return sumBy(taxes, ({ tax }) => tax)
 }
 
 function amountColumn(read: (accounts: Accounts) => number) {
@@ -131,7 +131,7 @@ const orderedColumns: Columns<Row> = {
   'Discount code': ({ order }) => (order.quote?.discountCode ?? order.quote?.inheritedCode)?.code,
   Discount: amountColumn(({ quote }) => quote.discount),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
-  Shipping: amountColumn(({ quote }) => sum(quote.shipping.map(({ amount }) => amount))),
+  Shipping: amountColumn(({ quote }) => sumBy(quote.shipping, ({ amount }) => amount)),
   'Shipping tax': amountColumn(({ taxes }) => taxes.shipping),
   Tax: amountColumn(({ quote }) => sumTax(quote.taxes)),
   Credited: amountColumn(({ credited }) => credited),

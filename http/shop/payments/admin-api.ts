@@ -11,6 +11,7 @@ import {
 import { bankAccountSchema } from '../../../node/util/bank-account.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
@@ -123,7 +124,7 @@ async function readStatus({ node }: AppContext, only?: string) {
   const keep = <Item extends { gateway: string }>(items: Item[]): Item[] =>
     items.filter(({ gateway }) => gateway === (only ?? gateway))
   const backlog = all && {
-    openOrders: keep(all.openOrders).reduce((total, { count }) => total + count, 0),
+    openOrders: sumBy(keep(all.openOrders), ({ count }) => count),
     pendingRefunds: keep(all.pendingRefunds),
     failedRefunds: keep(all.failedRefunds),
     openDisputes: keep(all.openDisputes),

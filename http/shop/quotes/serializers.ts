@@ -1,8 +1,8 @@
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
-import { sum } from '../../../node/shop/quotes/rounding.ts'
 import type { ShippingOption } from '../../../node/shop/quotes/shipping.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
 import type { HookAnswer } from './hooks.ts'
@@ -29,7 +29,7 @@ export function serializeShippingOption(option: ShippingOption, currency: Curren
 export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
   // An edit may have charged another method besides the one that it credited.
-  const price = sum(quote.shipping.map(({ amount }) => amount))
+  const price = sumBy(quote.shipping, ({ amount }) => amount)
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),
@@ -38,7 +38,10 @@ export function serializeTotals(quote: Quote, currency: Currency) {
     ...(quote.discountCode?.isAutomatic && { isDiscountAutomatic: quote.discountCode.isAutomatic }),
     shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
     taxes: serializeTaxes(taxes, currency),
-    tax: serializeMoney(sum(taxes.map(({ tax }) => tax)), currency),
+    tax: serializeMoney(
+      sumBy(taxes, ({ tax }) => tax),
+      currency,
+    ),
     ...(exemption && { exemption }),
     ...(isHomeTaxDeducted && { isHomeTaxDeducted }),
     total: serializeMoney(quote.total, currency),

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
-import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { getAdjustment, listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import { type Fact, factList } from '../../core/ui/components.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -32,7 +32,7 @@ export function listTotals(
       return { label, value: money(tax) }
     })
   const added: Amount[] = []
-  const reduction = code ? sum(quote.lines.map((line) => line.reduction ?? 0)) : quote.discount
+  const reduction = code ? sumBy(quote.lines, (line) => line.reduction ?? 0) : quote.discount
   const given = quote.discount - reduction
   if (code && (given > 0 || (code.value.type === 'free-shipping' && quote.lines.length > 0))) {
     const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
@@ -42,7 +42,7 @@ export function listTotals(
   if (reduction > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(reduction)}` })
   if (shippingMethod !== null) {
     const { name } = shippingMethod
-    const price = sum(quote.shipping.map(({ amount }) => amount))
+    const price = sumBy(quote.shipping, ({ amount }) => amount)
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }

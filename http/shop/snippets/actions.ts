@@ -1,4 +1,5 @@
 import { requireValid } from '../../../node/util/field-errors.ts'
+import { sumBy } from '../../../node/util/lists.ts'
 import { requireRole } from '../../core/auth/auth.ts'
 import { rolesByPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
@@ -41,7 +42,7 @@ export function checkSnippets(value: unknown, source: string): Snippets {
   )
   const refuse = (message: string) => errors.push({ path: 'snippets', message })
   const enabled = snippets.filter(({ isEnabled }) => isEnabled)
-  if (snippets.reduce((sum, { html }) => sum + html.length, 0) > totalLengthMax)
+  if (sumBy(snippets, ({ html }) => html.length) > totalLengthMax)
     refuse(t('All snippets together can have at most {max, number} characters.', { max: totalLengthMax }))
   else if (createPolicy(enabled, "'none'").length > policyLengthMax)
     refuse(t('The enabled snippets have too many origins and inline scripts. Remove some.'))

@@ -8,8 +8,9 @@ import type { CartItemView } from '../../../node/shop/carts/cart.ts'
 import { fullTitle } from '../../../node/shop/catalog/product.ts'
 import { getCurrent } from '../../../node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { parsePercent, scale, sum, wholePercent } from '../../../node/shop/quotes/rounding.ts'
+import { parsePercent, scale, wholePercent } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
+import { sum, sumBy } from '../../../node/util/lists.ts'
 import type { SharedContext } from '../../core/context.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
@@ -83,8 +84,11 @@ export function describePurchase(shop: SharedContext, order: OrderRecord): Snipp
   const { number, currency } = order
   const { lines, quote } = getCurrent(order)
   const total = toDecimal(shop, quote.total)
-  const tax = toDecimal(shop, sum(quote.taxes.map((line) => line.tax)))
-  const shipping = sum(quote.shipping.map(({ amount }) => amount))
+  const tax = toDecimal(
+    shop,
+    sumBy(quote.taxes, (line) => line.tax),
+  )
+  const shipping = sumBy(quote.shipping, ({ amount }) => amount)
   const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
   const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))
   const items = lines.map((line, at) => {

@@ -4,6 +4,7 @@ import type { CartTable } from '../../shop/carts/carts-table.ts'
 import { batches } from '../../util/batches.ts'
 import type { Clock } from '../../util/clock.ts'
 import type { MemberId, NodeName, UserId } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { TimeSlice, pause } from '../../util/timing.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
@@ -55,7 +56,7 @@ export async function readCartPage(
       state: state.toBase64(),
       edits: edits.map((edit) => edit.toBase64()),
     })
-    sizeBytes += state.byteLength + edits.reduce((sum, edit) => sum + edit.byteLength, 0)
+    sizeBytes += state.byteLength + sumBy(edits, (edit) => edit.byteLength)
   }
   const isEnd = users.length < cartsScannedMax
   return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null) }
@@ -137,7 +138,10 @@ export class CartExport {
 }
 
 function totalSizeBytes(copies: readonly CartCopy[]): number {
-  return copies.flatMap(({ state, edits }) => [state, ...edits]).reduce((sum, { length }) => sum + length, 0)
+  return sumBy(
+    copies.flatMap(({ state, edits }) => [state, ...edits]),
+    ({ length }) => length,
+  )
 }
 
 /** Returns the lower of two page cursors. Null means the end of all carts. */

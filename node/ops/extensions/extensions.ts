@@ -3,6 +3,7 @@ import { Dispatcher, tickIntervalMs } from '../../shop/events/delivery/dispatche
 import { retryWindowMs } from '../../shop/events/delivery/queue.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { formatList } from '../../util/format-list.ts'
+import { sumBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
@@ -132,7 +133,7 @@ export class ExtensionService {
     const delivery = this.#dispatcher.states()?.find((reader) => reader.name === name)?.state
     const waiting = delivery !== undefined && delivery.failingSince !== null ? handlersPart : undefined
     const failing = last !== undefined && clock.monotonicMs() - last.atMs < failingForMs ? last.part : waiting
-    const invalidCount = kinds.reduce((sum, kind) => sum + records.listInvalid(kind).length, 0)
+    const invalidCount = sumBy(kinds, (kind) => records.listInvalid(kind).length)
     return {
       ...toReport(extension),
       ...(failing !== undefined && { failing }),

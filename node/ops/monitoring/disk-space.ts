@@ -2,6 +2,7 @@
 
 import type { DiskSpace } from '../../util/clock.ts'
 import { dayMs, hourMs, minuteMs } from '../../util/durations.ts'
+import { sum } from '../../util/lists.ts'
 import { withValues, type Message } from '../../util/message.ts'
 import type { Trouble } from '../../util/troubles.ts'
 
@@ -100,7 +101,7 @@ export class DiskForecast {
     const forecasts = trends.map(({ stepMs, horizonMs }) => {
       const rates = listRates(this.#samples, [nowMs, freeBytes], stepMs) ?? [0]
       // One quiet step, such as a Sunday, does not end a warning.
-      const rate = this.#isFilling ? rates.reduce((sum, one) => sum + one) / stepCount : Math.min(...rates)
+      const rate = this.#isFilling ? sum(rates) / stepCount : Math.min(...rates)
       const limitMs = horizonMs * (this.#isFilling ? hysteresis.time : 1)
       return freeBytes < rate * limitMs ? freeBytes / rate : Infinity
     })

@@ -19,6 +19,7 @@ import { CorruptShopError, type StorageMonitor } from '../../core/state/storage-
 import { storeNames } from '../../core/state/storage.ts'
 import type { Clock, Logger } from '../../util/clock.ts'
 import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError } from '../../util/errors.ts'
+import { sum } from '../../util/lists.ts'
 import { seePage } from '../../util/pages.ts'
 import { every, pause } from '../../util/timing.ts'
 import { restartProcess } from '../runtime/system.ts'
@@ -64,9 +65,7 @@ export type GuardedNode = {
 type WatchedNode = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
 
 function readSizeBytes({ connections }: OpenedStores): number {
-  return storeNames
-    .map((name) => statSync(connections[name].file, { throwIfNoEntry: false })?.size ?? 0)
-    .reduce((sum, sizeBytes) => sum + sizeBytes)
+  return sum(storeNames.map((name) => statSync(connections[name].file, { throwIfNoEntry: false })?.size ?? 0))
 }
 
 /** Watches the files of a running node, and responds to their failure. */

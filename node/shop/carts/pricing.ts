@@ -2,6 +2,7 @@ import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '../../../crdt/lines.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { VariantId, Sku } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import type { Metadata } from '../../util/metadata.ts'
 import { priceAmountMax } from '../../util/money.ts'
@@ -119,7 +120,7 @@ export function atShownPrices<Line extends HashedLine>(
  * Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered.
  */
 export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number {
-  const sum = lines.reduce((total, { quantity, unitPrice }) => total + quantity * unitPrice, 0)
+  const sum = sumBy(lines, ({ quantity, unitPrice }) => quantity * unitPrice)
   return Math.min(sum, Number.MAX_SAFE_INTEGER)
 }
 

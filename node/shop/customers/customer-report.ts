@@ -5,6 +5,7 @@ import { parseInstant } from '../../core/log/outcome.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
+import { sumBy } from '../../util/lists.ts'
 import type { Address } from '../../util/postal-address.ts'
 import { isTrusted, type AccountRecord } from '../accounts/account.ts'
 import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger/ledger.ts'
@@ -12,7 +13,6 @@ import type { OrderRecord } from '../orders/order.ts'
 import { contactEmail } from '../orders/reads/contact-email.ts'
 import { owner } from '../orders/reads/order-pages.ts'
 import { OrderSearch, type Slice as OrderSlice } from '../orders/search/order-search.ts'
-import { sum } from '../quotes/rounding.ts'
 import {
   examinedOrdersMax,
   type Customer,
@@ -123,10 +123,10 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
         }
       : null,
     orderCount: orders.length,
-    spent: sum(ledgers.map(({ total, credited }) => total - credited)),
-    paid: sum(ledgers.map((one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded)))),
-    amountDue: sum(orders.map(getAmountDue)),
-    refundDue: sum(ledgers.map(({ balance }) => Math.max(0, -balance))),
+    spent: sumBy(ledgers, ({ total, credited }) => total - credited),
+    paid: sumBy(ledgers, (one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded))),
+    amountDue: sumBy(orders, getAmountDue),
+    refundDue: sumBy(ledgers, ({ balance }) => Math.max(0, -balance)),
     isComplete: rows.length <= examinedOrdersMax,
     lastOrder: last === undefined ? null : { id: last.id, at: last.createdAt },
     addresses: isDetailed ? addresses : addresses.slice(0, 1),

@@ -1,4 +1,5 @@
 import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
+import { sumBy } from '../../util/lists.ts'
 
 /**
  * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which
@@ -32,7 +33,8 @@ export function findFork(timelines: readonly ShopTimeline[], cursor: number): nu
 
 /** Returns how many event numbers the restores and recoveries have skipped since the event `number`. */
 export function countSkipped(timelines: readonly ShopTimeline[], number: number): number {
-  return timelines
-    .filter(({ forkEvent }) => forkEvent >= number)
-    .reduce((sum, { forkEvent, firstEvent }) => sum + firstEvent - forkEvent - 1, 0)
+  return sumBy(
+    timelines.filter(({ forkEvent }) => forkEvent >= number),
+    ({ forkEvent, firstEvent }) => firstEvent - forkEvent - 1,
+  )
 }

@@ -1,6 +1,7 @@
 import { hasErrorCode } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { imageSizeBytesMax, type ImageName } from '../../util/image.ts'
+import { sumBy } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import { isValidImageFile } from './file.ts'
 import type { ImageContext } from './inventory.ts'
@@ -67,7 +68,7 @@ export class ImageTransfers {
     const { clock, logger, rpc } = this.#context
     const chunks = this.#partialFiles.get(name) ?? []
     const isResumed = chunks.length > 0
-    let offset = chunks.reduce((sum, { length }) => sum + length, 0)
+    let offset = sumBy(chunks, ({ length }) => length)
     while (offset <= imageSizeBytesMax) {
       const sizeBytesMax = this.#chunkSizes.get(member) ?? chunkSizeBytesMin
       const sentAtMs = clock.monotonicMs()

@@ -4,7 +4,7 @@
  */
 
 import type { Connection } from '../../core/sqlite/connection.ts'
-import { sum } from '../quotes/rounding.ts'
+import { sum, sumBy } from '../../util/lists.ts'
 import { computeTaxes } from '../quotes/totals.ts'
 import type { Invoice } from './invoice.ts'
 import { toPeriod } from './periods.ts'
@@ -31,7 +31,7 @@ function getShipping(document: Document, deducted: readonly Document[], rate: st
   const { pricesIncludeTax, taxes } = document
   const sumShares = ({ shipping }: Document): number =>
     sum(shipping?.shares.map((share) => (share.rate === rate ? share.amount : 0)) ?? [])
-  const shares = [{ rate, amount: sumShares(document) - sum(deducted.map(sumShares)) }]
+  const shares = [{ rate, amount: sumShares(document) - sumBy(deducted, sumShares) }]
   const [line] = computeTaxes(shares, pricesIncludeTax, new Map(taxes.map((one) => [one.rate, one.parts])))
   return { net: line!.net, gross: line!.net + line!.tax }
 }

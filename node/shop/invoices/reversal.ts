@@ -3,7 +3,7 @@
  * order may have changed.
  */
 
-import { sum } from '../quotes/rounding.ts'
+import { sumBy } from '../../util/lists.ts'
 import { sumGross, type TaxLine } from '../quotes/totals.ts'
 import type { Invoice } from './invoice.ts'
 
@@ -19,15 +19,15 @@ export function computeReversal(
   const taxes = invoice.taxes.map(({ rate, net, tax, parts }): TaxLine => {
     const own = credited.filter((line) => line.rate === rate)
     const left = parts?.map((part, index) => {
-      return { ...part, tax: part.tax - sum(own.map((line) => line.parts?.[index]?.tax ?? 0)) }
+      return { ...part, tax: part.tax - sumBy(own, (line) => line.parts?.[index]?.tax ?? 0) }
     })
     return {
       rate,
-      net: net - sum(own.map((line) => line.net)),
-      tax: tax - sum(own.map((line) => line.tax)),
+      net: net - sumBy(own, (line) => line.net),
+      tax: tax - sumBy(own, (line) => line.tax),
       ...(left === undefined ? {} : { parts: left }),
     }
   })
-  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sum(credited.map(({ net }) => net))
+  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumBy(credited, ({ net }) => net)
   return { taxes, adjustment: invoice.adjustment - deducted, total: sumGross(taxes) }
 }

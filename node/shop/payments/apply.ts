@@ -9,6 +9,7 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
 import type { TransitionBody } from '../orders/changes/order-change.ts'
 import { isInReview, putInReview, withHold } from '../orders/ledger/holds.ts'
@@ -23,7 +24,6 @@ import {
 } from '../orders/ledger/state-machine.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
 import { reportChange } from '../orders/placing/apply.ts'
-import { sum } from '../quotes/rounding.ts'
 import {
   canWithdraw,
   findSession,
@@ -420,7 +420,7 @@ export function applyRefundRequest(
   } as const
   const money = {
     ...plan,
-    amount: sum(added.map(({ amount }) => amount)),
+    amount: sumBy(added, ({ amount }) => amount),
     ...omitUndefined({ name, restock }),
   }
   tables.payments.put({

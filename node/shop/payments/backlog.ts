@@ -2,10 +2,10 @@
 
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { hasHold } from '../orders/ledger/holds.ts'
 import { getCashLedger, getLedger } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { sum } from '../quotes/rounding.ts'
 import {
   isPending,
   isRefundBarred,
@@ -35,7 +35,7 @@ const findFailedRefund: Finder = (record, order) => {
 const findOpenDispute: Finder = ({ disputes }) => {
   const open = disputes.filter(({ status }) => status === 'open')
   const first = open.find(({ turn = 'merchant' }) => turn === 'merchant') ?? open[0]
-  return first && { ...first, amount: sum(open.map(({ amount }) => amount)) }
+  return first && { ...first, amount: sumBy(open, ({ amount }) => amount) }
 }
 
 const findUnclear: Finder = ({ disputes }, order) =>
@@ -46,7 +46,7 @@ const findWaiting: Finder = ({ sessions }) =>
 
 const findTestPayment: Finder = ({ sessions }, order) => {
   const paid = sessions.filter(({ status, isLive }) => status === 'paid' && !isLive)
-  const amount = sum(paid.map((session) => session.amount)) - getCashLedger(order).refunded
+  const amount = sumBy(paid, (session) => session.amount) - getCashLedger(order).refunded
   return amount > 0 ? { ...paid[0]!, amount } : undefined
 }
 

@@ -4,9 +4,9 @@ import type { EntryPosition } from '../../core/log/commands.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { succeeded } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { updateHold } from '../orders/changes/marks.ts'
 import type { HistoryEntry, OrderRecord } from '../orders/order.ts'
-import { sum } from '../quotes/rounding.ts'
 import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
 import {
   disputeSchema,
@@ -109,7 +109,7 @@ function planChargeback({ history }: OrderRecord, dispute: Dispute, atMs: number
   const entries = history.filter(
     ({ isChargeback, reference = '' }) => isChargeback && (reference === id || reversals.includes(reference)),
   )
-  const booked = sum(entries.map((entry) => (entry.status === 'refunded' ? 1 : -1) * entry.amount!))
+  const booked = sumBy(entries, (entry) => (entry.status === 'refunded' ? 1 : -1) * entry.amount!)
   if (taken === booked) return null
   const name = taken > booked ? 'refunded' : 'refund-failed'
   return { ...byProvider(name, Math.abs(taken - booked), id, atMs), isChargeback: true }

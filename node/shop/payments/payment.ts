@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
+import { sum, sumBy } from '../../util/lists.ts'
 import { hasHold, isInReview } from '../orders/ledger/holds.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { sum } from '../quotes/rounding.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
@@ -238,7 +238,7 @@ export function listRefundable({
   return sessions.toReversed().flatMap(({ status, payment, amount: paid }) => {
     const taken = refunds.filter((refund) => refund.payment === payment && refund.status !== 'failed')
     const lost = disputes.filter((dispute) => dispute.payment === payment).map(getChargedBack)
-    const amount = paid - sum(taken.map((refund) => refund.amount)) - sum(lost)
+    const amount = paid - sumBy(taken, (refund) => refund.amount) - sum(lost)
     return status === 'paid' && payment !== null && amount > 0 ? [{ payment, amount }] : []
   })
 }

@@ -1,11 +1,11 @@
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { sumBy } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import { trackValue } from '../../util/read-set.ts'
 import { overloaded, repeatingTask } from '../../util/timing.ts'
 import { getAmountDue } from '../orders/ledger/ledger.ts'
 import { omitPersonalData } from '../orders/order.ts'
-import { sum } from '../quotes/rounding.ts'
 import { readBacklog } from './backlog.ts'
 import type { GatewayClient } from './client.ts'
 import { abandonSession, settleUnmatched } from './commands.ts'
@@ -77,12 +77,12 @@ export class GatewayService {
       gauge(
         'payment_open_orders',
         'Orders with an open session or refund at a payment provider, on voters.',
-        sum(open.map(({ count }) => count)),
+        sumBy(open, ({ count }) => count),
       )
       gauge(
         'payment_problems',
         'Kinds of requests to payment providers that fail, and missing gateways that have open orders.',
-        sum(this.#clients.map((client) => client.countProblems())) + lacking.length,
+        sumBy(this.#clients, (client) => client.countProblems()) + lacking.length,
       )
     })
   }

@@ -1,11 +1,11 @@
 /** Chooses the one discount of an order. The same function runs for the cart and in the state machine. */
 
+import { sumBy } from '../../util/lists.ts'
 import { checkConditions, type AppliedDiscount } from '../discounts/discount.ts'
 import type { DiscountRows } from '../discounts/discounts-table.ts'
 import { applyToLines } from '../discounts/scope.ts'
 import type { PricedLine, QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
-import { sum } from './rounding.ts'
 
 /** The tables from which every node prices a cart. */
 export type BestQuoteRows = QuoteRows & Pick<DiscountRows, 'discounts'>
@@ -17,7 +17,7 @@ export function listAutomatic(
   at: string,
 ): AppliedDiscount[] {
   return rows.discounts.listAutomatic().flatMap((discount) => {
-    const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+    const subtotal = sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
     return (checkConditions(discount, subtotal, at) === null && applyToLines(rows, discount, lines)) || []
   })
 }

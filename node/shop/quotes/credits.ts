@@ -4,7 +4,8 @@
  */
 
 import { z } from 'zod'
-import { allocate, scale, sum } from './rounding.ts'
+import { sum } from '../../util/lists.ts'
+import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
 /**

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
+import { sumBy } from '../../util/lists.ts'
 import {
   appliedDiscountSchema,
   pickApplied,
@@ -12,7 +13,7 @@ import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema, type Exemption } from './exemption.ts'
 import { addOffered, type Offer } from './offer.ts'
 import type { Destination } from './places.ts'
-import { parsePercent, scale, sum, sumPercents, wholePercent } from './rounding.ts'
+import { parsePercent, scale, sumPercents, wholePercent } from './rounding.ts'
 import {
   findFreeThreshold,
   findShippingRates,
@@ -207,14 +208,14 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
   const { discount, shippingMethod: wanted, offer } = choices
   const destination = choices.destination?.country === undefined ? getHome(settings) : choices.destination
   const reduction = discount?.value.type === 'free-shipping' ? undefined : discount?.value
-  const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+  const subtotal = sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
   const needsMethod = settings.shippingRates.length > 0 || offer?.shipping !== undefined
   const shipped = needsMethod ? lines.filter((line) => line.requiresShipping) : []
   const found = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
   const rates = offer?.replacesRates ? found.filter(({ pickup }) => pickup !== undefined) : found
-  const excluded = sum(lines.map((line) => (line.isExcluded === true ? line.unitPrice * line.quantity : 0)))
+  const excluded = sumBy(lines, (line) => (line.isExcluded === true ? line.unitPrice * line.quantity : 0))
   const value = subtotal - computeDiscount(subtotal - excluded, reduction)
-  const weightGrams = sum(shipped.map((line) => (line.weightGrams ?? 0) * line.quantity))
+  const weightGrams = sumBy(shipped, (line) => (line.weightGrams ?? 0) * line.quantity)
   const rated = listShippingOptions(rates, weightGrams, value)
   const listed = offer && shipped.length > 0 ? addOffered(rated, offer, settings, destination.country) : rated
   const shippingOptions =

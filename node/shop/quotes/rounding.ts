@@ -1,5 +1,7 @@
 /** Exact arithmetic on amounts in minor units. No step uses binary fractions. */
 
+import { sum, sumBy } from '../../util/lists.ts'
+
 /** 100% in the unit of `parsePercent`. */
 export const wholePercent = 1_000_000
 
@@ -16,12 +18,7 @@ export function formatPercent(value: number): string {
 
 /** Returns the sum of percentages, as decimal text. */
 export function sumPercents(parts: readonly { readonly rate: string }[]): string {
-  return formatPercent(sum(parts.map(({ rate }) => parsePercent(rate))))
-}
-
-/** Returns the sum of the amounts. */
-export function sum(amounts: readonly number[]): number {
-  return amounts.reduce((total, amount) => total + amount, 0)
+  return formatPercent(sumBy(parts, ({ rate }) => parsePercent(rate)))
 }
 
 /** Returns `amount` × `numerator` / `denominator`, rounded half up. No argument may be negative. */
@@ -42,7 +39,7 @@ export function allocate(amount: number, weights: readonly number[]): number[] {
     const exact = BigInt(amount) * BigInt(weight)
     return { share: Number(exact / total), remainder: exact % total }
   })
-  const left = amount - sum(parts.map(({ share }) => share))
+  const left = amount - sumBy(parts, ({ share }) => share)
   const byRemainder = parts.toSorted((one, other) => Number(other.remainder - one.remainder))
   for (const part of byRemainder.slice(0, left)) part.share += 1
   return parts.map(({ share }) => share)

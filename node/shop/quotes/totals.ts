@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import { allocate, parsePercent, scale, sum, wholePercent } from './rounding.ts'
+import { sum, sumBy } from '../../util/lists.ts'
+import { allocate, parsePercent, scale, wholePercent } from './rounding.ts'
 import type { TaxPart } from './tax-rate.ts'
 
 export const taxLineSchema = z.object({
@@ -100,20 +101,20 @@ export function computeTaxes(
       taxed.set(key, earlier + amount)
       return { name, rate: percent, tax: charge(earlier + amount, percent) - charge(earlier, percent) }
     })
-    const tax = parts === undefined ? charge(amount, rate) : sum(parts.map((part) => part.tax))
+    const tax = parts === undefined ? charge(amount, rate) : sumBy(parts, (part) => part.tax)
     return { rate, net: pricesIncludeTax ? amount - tax : amount, tax, ...(parts && { parts }) }
   })
 }
 
 /** Returns the sum of all net amounts and taxes. */
 export function sumGross(taxes: readonly TaxLine[]): number {
-  return sum(taxes.map(({ net, tax }) => net + tax))
+  return sumBy(taxes, ({ net, tax }) => net + tax)
 }
 
 /** Returns totals with other lines, shipping and taxes, and the sums of those. */
 export function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping' | 'taxes'>): Totals {
-  const subtotal = sum(parts.lines.map(({ amount }) => amount))
-  const discount = sum(parts.lines.map((line) => line.discount))
+  const subtotal = sumBy(parts.lines, ({ amount }) => amount)
+  const discount = sumBy(parts.lines, (line) => line.discount)
   return { ...totals, ...parts, subtotal, discount, total: sumGross(parts.taxes) }
 }
 
@@ -122,8 +123,8 @@ export function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping
  * nothing. It includes tax only if prices do.
  */
 export function getAdjustment({ pricesIncludeTax, subtotal, discount, shipping, taxes }: Totals): number {
-  const whole = pricesIncludeTax ? sumGross(taxes) : sum(taxes.map(({ net }) => net))
-  return whole - subtotal + discount - sum(shipping.map(({ amount }) => amount))
+  const whole = pricesIncludeTax ? sumGross(taxes) : sumBy(taxes, ({ net }) => net)
+  return whole - subtotal + discount - sumBy(shipping, ({ amount }) => amount)
 }
 
 /** Returns what a discount takes off a subtotal. */
@@ -207,7 +208,7 @@ export function listNamedTaxes(taxes: readonly TaxLine[]): NamedTax[] {
   )
   return Array.from(Map.groupBy(parts, ({ name, rate }) => `${rate} ${name}`).values(), (same) => ({
     ...same[0]!,
-    net: sum(same.map(({ net }) => net)),
-    tax: sum(same.map(({ tax }) => tax)),
+    net: sumBy(same, ({ net }) => net),
+    tax: sumBy(same, ({ tax }) => tax),
   }))
 }

@@ -1,4 +1,5 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
+import { sumBy } from '../../util/lists.ts'
 import { expandProductJson } from '../catalog/canonical.ts'
 import type { Product } from '../catalog/product.ts'
 import type { ProductTable } from '../catalog/products-table.ts'
@@ -211,7 +212,7 @@ export class ProductColumns implements Cacheable {
 
   #countNames(): number {
     const pools = [this.categories, this.vendors, this.tagNames, this.variants.pool]
-    return pools.reduce((sum, { texts }) => sum + texts.length, 0)
+    return sumBy(pools, ({ texts }) => texts.length)
   }
 
   #step(isTimeUp: () => boolean): boolean {

@@ -1,3 +1,4 @@
+import { sumBy } from '../../util/lists.ts'
 import { variantsMax } from '../catalog/variant.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
@@ -122,7 +123,7 @@ function countTags({ tags, tagNames }: ProductColumns, { misses, ids }: Found): 
 function mergeSpellings({ texts, spellings }: StringPool, counts: Int32Array): void {
   for (const codes of spellings.values()) {
     const [best] = codes.toSorted((a, b) => counts[b]! - counts[a]! || compareTexts(texts[a]!, texts[b]!))
-    const total = codes.reduce((sum, code) => sum + counts[code]!, 0)
+    const total = sumBy(codes, (code) => counts[code]!)
     for (const code of codes) counts[code] = code === best ? total : 0
   }
 }

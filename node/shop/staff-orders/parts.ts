@@ -1,6 +1,7 @@
 /** Compares a draft with its order: which of the order's units each of the draft's lines continues. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { sum, sumBy } from '../../util/lists.ts'
 import { getCurrent } from '../orders/ledger/current.ts'
 import { countReturnable, getQuote, getRemainder, isStaffEdit } from '../orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../orders/ledger/state-machine.ts'
@@ -8,7 +9,7 @@ import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { sumByLine } from '../orders/shipments/shipments.ts'
 import { valueKept } from '../quotes/credits.ts'
-import { allocate, scale, sum } from '../quotes/rounding.ts'
+import { allocate, scale } from '../quotes/rounding.ts'
 import type { Draft } from './draft.ts'
 
 type Line = OrderRecord['lines'][number]
@@ -33,7 +34,7 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
 /** Units of an order's line that a draft's line takes over. */
 type Claim = { readonly origin: number; readonly units: number }
 
-const sumUnits = (claims: readonly Claim[]): number => sum(claims.map(({ units }) => units))
+const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, ({ units }) => units)
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
@@ -112,7 +113,7 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
   const staying = order.lines.map((_line, line) => {
     const own = parts.filter(({ origin }) => origin === line)
     return (
-      sum(own.map((part) => part.staying)) || remainder.quantities[line]! - sum(own.map(({ taken }) => taken))
+      sumBy(own, (part) => part.staying) || remainder.quantities[line]! - sumBy(own, ({ taken }) => taken)
     )
   })
   const going = staying.map((units, line) => remainder.quantities[line]! - units)
@@ -193,7 +194,7 @@ function countDropped(tables: OrderRows, before: OrderRecord, after: OrderRecord
 }
 
 const sumReductions = (order: OrderRecord): number =>
-  sum(getCurrent(order).quote.lines.map(({ reduction = 0 }) => reduction))
+  sumBy(getCurrent(order).quote.lines, ({ reduction = 0 }) => reduction)
 
 /**
  * Returns the units that each line of an edit adds in the place of those that the last edit has removed. They
@@ -224,7 +225,7 @@ function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claim
 export function dropsTerms(order: OrderRecord, parts: readonly Part[]): boolean {
   const { lines, quote } = getCurrent(order)
   return lines.some(({ line, quantity, metadata }, index) => {
-    const taken = sum(parts.map((part) => (part.origin === line ? part.taken : 0)))
+    const taken = sumBy(parts, (part) => (part.origin === line ? part.taken : 0))
     return quote.lines[index]!.reduction ? taken < quantity : taken === 0 && metadata !== undefined
   })
 }

@@ -1,6 +1,7 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
 import type { OrderId, VariantId } from '../../util/ids.ts'
+import { sum, sumBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import { orderTotalMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
@@ -22,7 +23,6 @@ import { planTransition, type Rejection, withItems } from '../orders/ledger/stat
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { isErased, toCustomer } from '../orders/placing/apply.ts'
-import { sum } from '../quotes/rounding.ts'
 import { canSell } from '../stock/stock.ts'
 import { findInheritedCode } from './discount.ts'
 import type { Draft, Preview, Subject } from './draft.ts'
@@ -137,7 +137,7 @@ function checkLines(
 }
 
 function sumPrices({ lines }: PricedDraft): number {
-  return sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+  return sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
 }
 
 const refusalMessages: Record<DiscountRefusal['reason'], string> = {

@@ -1,6 +1,7 @@
 /** Prices the lines of a draft, and turns those of an edit into a charge and a credit. */
 
 import { omitUndefined } from '../../util/id-schemas.ts'
+import { sum, sumBy } from '../../util/lists.ts'
 import { fullTitle } from '../catalog/product.ts'
 import type { AppliedDiscount } from '../discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orders/ledger/ledger.ts'
@@ -18,7 +19,7 @@ import {
   type Credit,
 } from '../quotes/credits.ts'
 import { type Quote, type QuoteResult, getBuyerExemption } from '../quotes/quote.ts'
-import { allocate, parsePercent, scale, sum, wholePercent } from '../quotes/rounding.ts'
+import { allocate, parsePercent, scale, wholePercent } from '../quotes/rounding.ts'
 import { computeTotals, sumGross, totalsSchema, type Totals } from '../quotes/totals.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
@@ -226,7 +227,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   })
   const method = rated.shippingMethod && {
     ...rated.shippingMethod,
-    price: sum(shipping.map(({ amount }) => amount)),
+    price: sumBy(shipping, ({ amount }) => amount),
   }
   const { inheritedCode: _before, ...facts } = edited?.quote === undefined || isMoved ? rated : edited.quote
   const start: Quote = {

@@ -1,6 +1,7 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
 import { sumByVariant } from '../../../crdt/lines.ts'
+import { sum } from '../../util/lists.ts'
 import { nested, withValues, type Message } from '../../util/message.ts'
 import { getCurrent, type CurrentItems } from '../orders/ledger/current.ts'
 import { hasHold, isInReview } from '../orders/ledger/holds.ts'
@@ -17,7 +18,6 @@ import type { OrderRecord } from '../orders/order.ts'
 import type { PaymentMethod } from '../orders/payment-methods.ts'
 import { hasParcel, needsDelivery } from '../orders/shipments/fulfillment.ts'
 import { listShipments } from '../orders/shipments/shipments.ts'
-import { sum } from '../quotes/rounding.ts'
 
 /** The longest history that can grow by an edit, in characters of JSON. */
 const historyLengthMax = 1_000_000

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command, failed, succeeded } from '../../core/module.ts'
 import { diffValues, describeBatch } from '../../util/audit.ts'
+import { sumBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { watchProducts } from '../catalog/audit.ts'
@@ -100,7 +101,7 @@ export const importProducts = command('stock.import', {
       .array(importedProductSchema)
       .min(1)
       .max(catalogChangeItemsMax)
-      .refine((products) => products.reduce((sum, { stock = [] }) => sum + stock.length, 0) <= variantsMax),
+      .refine((products) => sumBy(products, ({ stock = [] }) => stock.length) <= variantsMax),
     importId: z.int(),
     ...catalogOptionsShape,
   }),
@@ -135,7 +136,7 @@ export const importProducts = command('stock.import', {
     const describeProducts = watchProducts(rows)
     return (result) => {
       const { outcomes } = result as CatalogChangeResult
-      const count = outcomes.reduce((sum, { stockUpdated = 0 }) => sum + stockUpdated, 0)
+      const count = sumBy(outcomes, ({ stockUpdated = 0 }) => stockUpdated)
       return [...describeProducts(), ...describeBatch('stock.imported', 'variants', count)]
     }
   },

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { Measure, Series, StatsSeries } from '../../../../node/ops/monitoring/stats.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
@@ -23,9 +24,7 @@ function perMinute(series: Series, intervalMs: number): Series {
   const count = minuteMs / intervalMs
   return series.map((value, end) => {
     if (value === null) return null
-    return series
-      .slice(Math.max(0, end + 1 - count), end + 1)
-      .reduce<number>((sum, one) => sum + (one ?? 0), 0)
+    return sumBy(series.slice(Math.max(0, end + 1 - count), end + 1), (one) => one ?? 0)
   })
 }
 

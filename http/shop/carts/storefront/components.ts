@@ -1,7 +1,7 @@
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { sessionLifetimeMs } from '../../../core/limits.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -88,7 +88,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
  * need no RPC to the home server and are identical for all shoppers.
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
-  const count = cart.items.reduce((sum, { quantity }) => sum + quantity, 0)
+  const count = sumBy(cart.items, ({ quantity }) => quantity)
   return shop.cookies.create(context, 'souk_items', String(count), {
     httpOnly: false,
     sameSite: 'Lax',
@@ -113,7 +113,7 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: LineSele
   const { quotes } = shop.node
   const isSubtotal = isPricedByAddress(shop) || quotes.estimate(cart).quote.discount > 0
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'
-  const total = sum(toShownItems(shop.node, cart).map(({ lineTotal }) => lineTotal))
+  const total = sumBy(toShownItems(shop.node, cart), ({ lineTotal }) => lineTotal)
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />

@@ -8,6 +8,7 @@ import { fullTitle, type Product } from '../../../../node/shop/catalog/product.t
 import type { Measurement, Unit } from '../../../../node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
@@ -60,13 +61,13 @@ function withCheckDigit(digits: string): string {
     digits.padStart(13, '0'),
     (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
   )
-  return `${digits}${(10 - (weighted.reduce((sum, one) => sum + one) % 10)) % 10}`
+  return `${digits}${(10 - (sum(weighted) % 10)) % 10}`
 }
 
 function isIsbn10(code: string): boolean {
   if (!/^\d{9}[\dx]$/i.test(code)) return false
   const weighted = Array.from(code, (digit, index) => (/x/i.test(digit) ? 10 : Number(digit)) * (10 - index))
-  return weighted.reduce((sum, one) => sum + one) % 11 === 0
+  return sum(weighted) % 11 === 0
 }
 
 /**

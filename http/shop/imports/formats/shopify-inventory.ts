@@ -7,6 +7,7 @@ import type { ProductFields } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { handleSchema } from '../../../../node/util/id-schemas.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { withValues } from '../../../../node/util/message.ts'
 import { parseCode, quote } from '../../../core/csv/cells.ts'
 import { LineError, normalizeTitle, unreadable, type Header, type Row } from '../../../core/csv/table.ts'
@@ -122,7 +123,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
         'assumption',
         'Souk has one stock for each variant, so the available units of all locations were added up.',
       )
-    const quantity = units.reduce((sum, count) => sum + count, 0)
+    const quantity = sum(units)
     if (Math.abs(quantity) > stockQuantityMax) throw new LineError(own[0]!.line, 'the quantity is too large')
     const stock = units.length === 0 || Number.isNaN(quantity) ? null : { quantity }
     return { line: (own[0] ?? rows[0]).line, patch: { id: variant.id }, stock }

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { Invoice, InvoicePage } from '../../../../node/shop/invoices/invoice.ts'
 import { formatNumber } from '../../../../node/shop/invoices/numbering.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
@@ -56,7 +56,7 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
 
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
-  const tax = sum(invoice.taxes.map((line) => line.tax))
+  const tax = sumBy(invoice.taxes, (line) => line.tax)
   const taxNote =
     tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`
   const number = html`<span class="number">${orderNumber}</span>`

@@ -1,7 +1,7 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
 import { zlibSync } from 'fflate'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum, sumBy } from '../../../../node/util/lists.ts'
 import { toQrPath, type Party, type Sheet, type SheetRow } from '../sheet.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
@@ -25,7 +25,7 @@ type Cell = { readonly x: number; readonly anchor: 'start' | 'end'; readonly lin
 type Text = readonly [text: string, style: Style]
 
 function getHeight(cells: readonly Cell[]): number {
-  return Math.max(0, ...cells.map(({ lines }) => sum(lines.map(getLineHeight))))
+  return Math.max(0, ...cells.map(({ lines }) => sumBy(lines, getLineHeight)))
 }
 
 /** Fills pages from top to bottom. */
@@ -197,7 +197,7 @@ function drawAmounts(flow: Flow, { goods, sums, taxes }: Sheet): void {
       flow.cell(edge, flow.right, 'end', [value, style]),
     ]
   })
-  flow.reserve(sum(sumRows.map((cells) => getHeight(cells) + 3)) + gap)
+  flow.reserve(sumBy(sumRows, (cells) => getHeight(cells) + 3) + gap)
   for (const cells of sumRows) {
     if (cells === sumRows.at(-1)) flow.rule(ink, left)
     else flow.y += 3
@@ -227,7 +227,7 @@ function drawPayment(flow: Flow, { remarks, account, qrCode }: Sheet): void {
   const codeHeight = qrCode === null ? 0 : qrCodeSize + quietZone + getHeight([label])
   flow.y += gap
   flow.reserve(codeHeight)
-  flow.reserve(sum(rows.map((cells) => getHeight(cells) + gap / 2)))
+  flow.reserve(sumBy(rows, (cells) => getHeight(cells) + gap / 2))
   const top = flow.y
   const page = flow.pdf.page
   if (qrCode !== null) {

@@ -4,6 +4,7 @@
  */
 
 import bidiPackage from 'bidi-js'
+import { sumBy } from '../../../../node/util/lists.ts'
 import { fonts, type Face } from './fonts.ts'
 
 /** How a text looks. `size` is in points. */
@@ -98,7 +99,7 @@ function toPrintable(text: string, face: Face): { text: string; missingCount: nu
 
 /** Counts the characters of a text that can't be printed, once for each font that lacks them. */
 export function countUnprintable(text: string): number {
-  return Object.values(fonts).reduce((sum, face) => sum + toPrintable(text, face).missingCount, 0)
+  return sumBy(Object.values(fonts), (face) => toPrintable(text, face).missingCount)
 }
 
 /** Splits a line into runs of one direction, from left to right (UAX #9). */

@@ -9,8 +9,8 @@ import {
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { findReasonToKeep, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { Permission } from '../../../core/auth/roles.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { rowCheckbox } from '../../../core/ui/admin-lists.ts'
@@ -60,7 +60,10 @@ const payment: Action = {
     '{count} of {total, plural, one {# order} other {# orders}} marked as paid. See the errors below.',
   ),
   explain({ shop, orders }) {
-    const due = sum(orders.filter((order) => findPaymentObstacle(order) === null).map(getAmountDue))
+    const due = sumBy(
+      orders.filter((order) => findPaymentObstacle(order) === null),
+      getAmountDue,
+    )
     const { code, digits } = shop.node.catalog.currency()
     // admin.js keeps it equal to the sum of the selected rows.
     const format = JSON.stringify({ locales: shop.i18n.locales, currency: code, digits })

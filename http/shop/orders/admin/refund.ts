@@ -15,7 +15,7 @@ import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orde
 import { isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { isPaidAtGateway } from '../../../../node/shop/payments/payment.ts'
 import type { Credit } from '../../../../node/shop/quotes/credits.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum, sumBy } from '../../../../node/util/lists.ts'
 import type { Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -185,10 +185,10 @@ function manualField(
 }
 
 function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [string, number][] {
-  const items = sum(goods.lines.map(({ amount }) => amount))
+  const items = sumBy(goods.lines, ({ amount }) => amount)
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
-  const sumTax = (taxes: Credit['taxes'] = []): number => sum(taxes.map((taxLine) => taxLine.tax))
+  const sumTax = (taxes: Credit['taxes'] = []): number => sumBy(taxes, (taxLine) => taxLine.tax)
   const tax = getQuote(order).pricesIncludeTax ? 0 : sumTax(goods.taxes) - sumTax(goods.unassigned)
   const balance = refund > 0 ? getExpectedLedger(order).balance : 0
   const rows: [string, number][] = [

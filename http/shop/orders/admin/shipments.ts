@@ -23,6 +23,7 @@ import {
   type LineUnits,
   type Shipment,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
@@ -120,7 +121,7 @@ function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasL
 
 function quantitiesHtml(shop: AppContext, order: OrderRecord, state: FormState): Html | '' {
   const unshipped = countUnshipped(order)
-  if (unshipped.reduce((total, units) => total + units, 0) < 2) return ''
+  if (sum(unshipped) < 2) return ''
   const isOpen = unshipped.some(
     (units, line) => (state.typed[`ship-${line}`] ?? String(units)) !== String(units),
   )

@@ -11,8 +11,8 @@ import {
   listRefundable,
   type PaymentRecord,
 } from '../../../../node/shop/payments/payment.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { pathId, computeCommandId } from '../../../core/routes/input.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -40,7 +40,7 @@ export function getRefundable(record: PaymentRecord | null): Refundable {
   if (record === null) return { amount: 0, provider: '' }
   const payments = listRefundable(record)
   const names = payments.map(({ payment }) => findSession(record, payment)!.provider)
-  return { amount: sum(payments.map(({ amount }) => amount)), provider: [...new Set(names)].join(', ') }
+  return { amount: sumBy(payments, ({ amount }) => amount), provider: [...new Set(names)].join(', ') }
 }
 
 /**

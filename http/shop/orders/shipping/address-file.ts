@@ -6,8 +6,8 @@ import {
   listUnshippedLines,
   needsDelivery,
 } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import {
   formatHeader,
@@ -47,9 +47,7 @@ function toRow({ node }: AppContext, order: OrderRecord) {
   const { contact = {} } = order
   const [line = '', ...more] = listLines(order)
   const lines = listUnshippedLines(order)
-  const grams = sum(
-    lines.map(({ variant, quantity }) => (node.quotes.weightGrams(variant) ?? NaN) * quantity),
-  )
+  const grams = sumBy(lines, ({ variant, quantity }) => (node.quotes.weightGrams(variant) ?? NaN) * quantity)
   const collect = getAmountToCollect(order)
   const toCollect = collect === 0 ? null : { value: formatPrice(collect, node.catalog.currency().digits) }
   return {
@@ -79,7 +77,7 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   Email: ({ contact }) => contact.email,
   Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
-  Units: ({ lines }) => ({ value: String(sum(lines.map(({ quantity }) => quantity))) }),
+  Units: ({ lines }) => ({ value: String(sumBy(lines, ({ quantity }) => quantity)) }),
   // A sum without some of the items would buy too little postage.
   'Weight (kg)': ({ grams }) => (Number.isNaN(grams) ? null : { value: (grams / 1_000).toFixed(3) }),
   'Cash on delivery': ({ toCollect }) => toCollect,

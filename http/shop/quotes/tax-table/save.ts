@@ -11,6 +11,7 @@ import {
 import { isCurrent, taxRatesMax, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
@@ -58,7 +59,7 @@ async function rebuild(
       field,
       t('the rates by postal code are too large; shorten or remove their names and cities'),
     )
-  const count = groups.values().reduce((total, lines) => total + lines.length, 0)
+  const count = sumBy(groups.values(), (lines) => lines.length)
   const countries = [...new Set(starts.map((start) => start.slice(0, 2)))]
   return { text, summary: count === 0 ? null : { count, countries, hash: hash('sha256', text) } }
 }

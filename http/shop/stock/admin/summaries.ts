@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { canSell, stockChangesMax, type StockLevel } from '../../../../node/shop/stock/stock.ts'
+import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
 import { table } from '../../../core/ui/components.ts'
@@ -27,7 +28,7 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
   if (tracked.length === 0) return html`<span class="muted">${t('Not tracked')}</span>`
   const soldOutCount = tracked.filter((level) => !canSell(level)).length
   if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
-  const count = tracked.reduce((total, { quantity }) => total + Math.max(quantity, 0), 0)
+  const count = sumBy(tracked, ({ quantity }) => Math.max(quantity, 0))
   const soldOut = t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })
   return html`${t('{count, number} in stock', { count })}
   ${levels.length === 1 ? stockBadge(tracked[0]!) : ''}

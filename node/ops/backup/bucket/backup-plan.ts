@@ -2,6 +2,7 @@
 
 import { dayMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
+import { sumBy } from '../../../util/lists.ts'
 import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } from './keys.ts'
 
 /** The default of `replayShareMax`. */
@@ -24,7 +25,7 @@ type Present = {
 }
 
 function sumBytes(objects: readonly StoredObject[]): number {
-  return objects.reduce((sum, { key }) => sum + readSizeBytes(key), 0)
+  return sumBy(objects, ({ key }) => readSizeBytes(key))
 }
 
 /** Returns the newest cart list of a full backup. */

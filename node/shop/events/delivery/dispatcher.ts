@@ -2,6 +2,7 @@ import type { Core } from '../../../core/core.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
+import { sumBy } from '../../../util/lists.ts'
 import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'
 import { matchesTypeFilter, type FeedEvent } from '../event.ts'
 import type { EventRow, FeedRows } from '../events-table.ts'
@@ -171,7 +172,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {
-      waiting: queues.reduce((sum, { pendingCount }) => sum + pendingCount, 0),
+      waiting: sumBy(queues, ({ pendingCount }) => pendingCount),
       failingMs: Math.max(0, ...failing),
     }
   }

@@ -4,10 +4,11 @@
  */
 
 import { withMetadata } from '../../../../crdt/lines.ts'
+import { sum } from '../../../util/lists.ts'
 import type { Metadata } from '../../../util/metadata.ts'
 import { computeRemainder, type Credit } from '../../quotes/credits.ts'
 import type { Quote } from '../../quotes/quote.ts'
-import { scale, sum } from '../../quotes/rounding.ts'
+import { scale } from '../../quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
 import { getQuote, listStoredCredits } from './ledger.ts'

@@ -5,6 +5,7 @@
  */
 
 import type { OrderId } from '../../../util/ids.ts'
+import { sumBy } from '../../../util/lists.ts'
 import type { OrderRecord } from '../order.ts'
 import { canReopen, getCashLedger, getEditedTotal, getExpectedLedger, sumOffset, isUnpaid } from './ledger.ts'
 import { getOrdered } from './state-machine.ts'
@@ -56,7 +57,7 @@ function getExpectedCash(order: OrderRecord) {
 
 /** Returns the money that has arrived for these orders, and has not left. */
 export function sumHeld(orders: readonly OrderRecord[]): number {
-  return orders.map(getExpectedCash).reduce((held, { paid, refunded }) => held + paid - refunded, 0)
+  return sumBy(orders.map(getExpectedCash), ({ paid, refunded }) => paid - refunded)
 }
 
 /**

@@ -2,9 +2,9 @@
 
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import { tryParseJson } from '../../../util/json.ts'
+import { sumBy } from '../../../util/lists.ts'
 import type { Invoice, InvoiceDraft } from '../../invoices/invoice.ts'
 import type { Credit } from '../../quotes/credits.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { paymentTermDaysDefault, type Seller } from '../../quotes/seller.ts'
 import { getAdjustment } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
@@ -32,7 +32,7 @@ type Amounts = Pick<
 /** Describes what an invoice bills. */
 function toInvoiceAmounts({ lines, quote, total }: CurrentItems): Amounts {
   const { pricesIncludeTax, shippingMethod, shipping: shares, taxes } = quote
-  const price = sum(shares.map(({ amount }) => amount))
+  const price = sumBy(shares, ({ amount }) => amount)
   // An invoice has one row for all that is off its lines, which must not pass for the value of the code.
   const isReduced = quote.lines.some(({ reduction = 0 }) => reduction > 0)
   return {
@@ -64,7 +64,7 @@ function toCreditAmounts(order: OrderRecord, part: Credit): Amounts {
     return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
   })
   const shares = shipping.map(({ rate }, index) => ({ rate, amount: part.shippingShares?.[index] ?? 0 }))
-  const itemized = sum(lines.map(({ amount }) => amount)) + (part.shipping ?? 0) - (part.fee ?? 0)
+  const itemized = sumBy(lines, ({ amount }) => amount) + (part.shipping ?? 0) - (part.fee ?? 0)
   return {
     pricesIncludeTax,
     lines,
@@ -72,7 +72,7 @@ function toCreditAmounts(order: OrderRecord, part: Credit): Amounts {
     shipping:
       part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, shares },
     ...(part.fee === undefined ? {} : { fee: part.fee }),
-    adjustment: (pricesIncludeTax ? part.total : sum(part.taxes.map(({ net }) => net))) - itemized,
+    adjustment: (pricesIncludeTax ? part.total : sumBy(part.taxes, ({ net }) => net)) - itemized,
     taxes: part.taxes,
     total: part.total,
   }

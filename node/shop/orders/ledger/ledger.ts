@@ -1,5 +1,6 @@
 /** Derives an order's status, money and returned units from its history. */
 
+import { sumBy } from '../../../util/lists.ts'
 import {
   computeCredit,
   computeRemainder,
@@ -8,7 +9,6 @@ import {
   type Remainder,
 } from '../../quotes/credits.ts'
 import type { Quote } from '../../quotes/quote.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { computeTotals } from '../../quotes/totals.ts'
 import {
   orderStatusSchema,
@@ -135,7 +135,7 @@ export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
 }
 
 function countUnits(lines: readonly { readonly quantity: number }[]): number {
-  return sum(lines.map(({ quantity }) => quantity))
+  return sumBy(lines, ({ quantity }) => quantity)
 }
 
 const statuses = new Set<string>(orderStatusSchema.options)
@@ -237,12 +237,12 @@ export function listStoredCredits({ history }: Pick<OrderRecord, 'history'>, rev
 
 /** Returns the sum of an order's stored credits. */
 export function sumCredits(order: Pick<OrderRecord, 'history'>): number {
-  return sum(listStoredCredits(order).map(({ total }) => total))
+  return sumBy(listStoredCredits(order), ({ total }) => total)
 }
 
 /** Returns an order's total after its edits, but before its other credits. */
 export function getEditedTotal({ total, history }: LedgerOrder): number {
-  return total - sum(history.map(({ status, credit }) => (status === 'edited' ? (credit?.total ?? 0) : 0)))
+  return total - sumBy(history, ({ status, credit }) => (status === 'edited' ? (credit?.total ?? 0) : 0))
 }
 
 /** Returns what was paid, refunded and credited, and what is owed. */
@@ -267,7 +267,7 @@ export function getExpectedLedger(order: LedgerOrder): Ledger {
  */
 export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Ledger & { offset: number } {
   const sumOffsets = (name: HistoryEntry['status']): number =>
-    sum(order.history.map(({ status, exchange, amount = 0 }) => (exchange && status === name ? amount : 0)))
+    sumBy(order.history, ({ status, exchange, amount = 0 }) => (exchange && status === name ? amount : 0))
   const received = sumOffsets('paid')
   const given = sumOffsets('refunded')
   const { paid, refunded } = ledger
@@ -295,7 +295,7 @@ export function sumOffset({ exchangeFor, history }: OrderRecord): number {
   const entries = history.filter(
     ({ exchange }) => exchange !== undefined && exchange.order === exchangeFor?.order,
   )
-  return sum(entries.map(({ status, amount = 0 }) => (status === 'paid' ? amount : -amount)))
+  return sumBy(entries, ({ status, amount = 0 }) => (status === 'paid' ? amount : -amount))
 }
 
 /** Returns whether an order is `refunded` only because its money has paid for an exchange. */

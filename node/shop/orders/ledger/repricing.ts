@@ -4,8 +4,8 @@
  */
 
 import type { OrderId } from '../../../util/ids.ts'
+import { sumBy } from '../../../util/lists.ts'
 import { addCharge, computeRemainder } from '../../quotes/credits.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { computeTaxes, sumGross } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
 import { getCurrent } from './current.ts'
@@ -44,7 +44,7 @@ export function withShares(order: OrderRecord, held: readonly HeldLine[]): Order
 
 /** Returns the sum of the orders' current totals. */
 export function sumTotals(orders: readonly OrderRecord[]): number {
-  return sum(orders.map((order) => order.total - sumCredits(order)))
+  return sumBy(orders, (order) => order.total - sumCredits(order))
 }
 
 /** Returns what the items and the shipping of orders with net prices would cost in one order. */

@@ -1,7 +1,8 @@
 /** An order shares its code with those of its exchanges that have none of their own. */
 
 import type { OrderId } from '../../../util/ids.ts'
-import { scale, sum, allocate } from '../../quotes/rounding.ts'
+import { sumBy } from '../../../util/lists.ts'
+import { scale, allocate } from '../../quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
 import { getCurrent } from './current.ts'
@@ -36,9 +37,9 @@ export type Covered = {
 export type HeldLine = Covered & { readonly order: OrderId; readonly line: number }
 
 /** Returns what a code has given on these lines. */
-export const sumGiven = (lines: readonly Covered[]): number => sum(lines.map(({ given }) => given))
-const sumAmounts = (lines: readonly Covered[]): number => sum(lines.map(({ amount }) => amount))
-const sumUnits = (lines: readonly Covered[]): number => sum(lines.map(({ quantity }) => quantity))
+export const sumGiven = (lines: readonly Covered[]): number => sumBy(lines, ({ given }) => given)
+const sumAmounts = (lines: readonly Covered[]): number => sumBy(lines, ({ amount }) => amount)
+const sumUnits = (lines: readonly Covered[]): number => sumBy(lines, ({ quantity }) => quantity)
 
 /** Returns the current lines of an order that its code covers. */
 export function listHeld(order: OrderRecord): HeldLine[] {
@@ -183,7 +184,14 @@ export function divideByRate(
   const divided = precedent ?? groups.map(([line], index) => ({ ...line!, given: shares[index]! }))
   return rates.map((rate) => {
     const lines = pick(all, rate)
-    return { rate, lines, share: Math.min(sumGiven(pick(divided, rate)), sum(lines.map(({ max }) => max))) }
+    return {
+      rate,
+      lines,
+      share: Math.min(
+        sumGiven(pick(divided, rate)),
+        sumBy(lines, ({ max }) => max),
+      ),
+    }
   })
 }
 
@@ -206,7 +214,7 @@ export function divideCode(
     if (sumGiven(lines) === share) continue
     const first = lines.filter((line) => own.includes(line))
     const rest = share - sumGiven(lines.filter((line) => !first.includes(line)))
-    const fits = rest >= 0 && rest <= sum(first.map(({ max }) => max))
+    const fits = rest >= 0 && rest <= sumBy(first, ({ max }) => max)
     const changing = fits ? first : lines
     const parts = allocate(
       Math.min(fits ? rest : share, sumAmounts(changing)),

@@ -2,6 +2,7 @@
 
 import type { ErrorData } from '../../../util/errors.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
+import { sum } from '../../../util/lists.ts'
 import { nested, withValues } from '../../../util/message.ts'
 import { orderTotalMax } from '../../../util/money.ts'
 import {
@@ -12,7 +13,6 @@ import {
   type CreditRequest,
   type Remainder,
 } from '../../quotes/credits.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { sumGross } from '../../quotes/totals.ts'
 import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from '../order.ts'

@@ -1,8 +1,8 @@
 /** The rules for voiding what staff have recorded by mistake: money, a credit or a write-off. */
 
 import { omitUndefined } from '../../../util/id-schemas.ts'
+import { sumBy } from '../../../util/lists.ts'
 import type { Credit } from '../../quotes/credits.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { sumGross } from '../../quotes/totals.ts'
 import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
 import type { HistoryEntry, OrderRecord } from '../order.ts'
@@ -81,7 +81,7 @@ function isCreditNeeded(order: OrderRecord, amount: number): boolean {
 /** Returns what banks have taken back of an order's payments, in minor units. */
 export function sumChargedBack({ history }: OrderRecord): number {
   const chargebacks = history.filter(({ isChargeback }) => isChargeback)
-  return sum(chargebacks.map(({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount)))
+  return sumBy(chargebacks, ({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount))
 }
 
 /**

@@ -5,6 +5,7 @@ import { lineMetadataSchema, orderDetailsSchema } from '../../../../crdt/order-d
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import { tryParseJson } from '../../../util/json.ts'
+import { sumBy } from '../../../util/lists.ts'
 import { currencySchema, priceAmountMax } from '../../../util/money.ts'
 import { orderLinesMax } from '../../carts/cart.ts'
 import { variantReferenceShape } from '../../catalog/variant.ts'
@@ -68,7 +69,7 @@ export function getOffer({ terms: { offer } }: OrderIntent): Offer | undefined {
 
 /** Returns the sum of an intent's lines, in minor units. */
 export function computeSubtotal({ lines }: OrderIntent): number {
-  return lines.reduce((total, line) => total + line.quantity * line.unitPrice, 0)
+  return sumBy(lines, (line) => line.quantity * line.unitPrice)
 }
 
 /** Returns the payment method of a valid intent as a field of its order. A free order has none. */

@@ -6,8 +6,8 @@
 import { sumByVariant } from '../../../../crdt/lines.ts'
 import type { OrderIntent } from '../../../../crdt/types.ts'
 import type { VariantId } from '../../../util/ids.ts'
+import { sumBy } from '../../../util/lists.ts'
 import type { Discount } from '../../discounts/discount.ts'
-import { sum } from '../../quotes/rounding.ts'
 import { canSell } from '../../stock/stock.ts'
 import type { UnpaidLimit } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -35,7 +35,7 @@ export function listUnpaidItems(
 export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): UnpaidLimit | null {
   const { client } = intent.terms
   if (client === undefined) return null
-  const wanted = sum(listUnpaidItems(tables, intent).map(({ count }) => count))
+  const wanted = sumBy(listUnpaidItems(tables, intent), ({ count }) => count)
   if (wanted === 0) return null
   const { unpaidUnitsMax: max } = tables.pricing.settings().value
   const taken = tables.unpaid.countUnits(client)

@@ -1,4 +1,5 @@
 import type { Connection } from '../../../core/sqlite/connection.ts'
+import { sumBy } from '../../../util/lists.ts'
 import { parseProduct } from '../../catalog/canonical.ts'
 import type { Product } from '../../catalog/product.ts'
 import type { ProductTable } from '../../catalog/products-table.ts'
@@ -147,7 +148,7 @@ export class TextIndex implements Cacheable {
 
   /** Adds the postings of the lookups to `matches`. They must have no term in common. */
   collect(lookups: readonly Lookup[], matches: Matches): void {
-    if (lookups.reduce((count, { terms }) => count + terms.length, 0) <= searchedTermsMax) {
+    if (sumBy(lookups, ({ terms }) => terms.length) <= searchedTermsMax) {
       for (const { terms, byFields } of lookups) {
         const wanted = new Int32Array(terms).sort()
         this.#segments.forEach((segment, number) =>

@@ -7,7 +7,7 @@ import { findEInvoiceProblem, toEInvoice } from '../../../../http/shop/invoices/
 import { attachEInvoice } from '../../../../http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { buyLamps, configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '../../../fixtures/shop.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'

@@ -9,7 +9,7 @@ import {
 } from '../../../../node/shop/discounts/discount.ts'
 import { getRemainder } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { shippingRate } from '../../../fixtures/checkout.ts'
 import { buyerContact } from '../../../fixtures/invoices.ts'
 import { LedgerShop, type Items } from '../../../fixtures/ledger-shop.ts'

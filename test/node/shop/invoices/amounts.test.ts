@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getLedger, getRemainder } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { invoicingSettings } from '../../../fixtures/invoices.ts'
 import {
   createStateMachine,

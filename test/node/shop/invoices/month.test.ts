@@ -8,8 +8,8 @@ import { balanceReport } from '../../../../node/shop/orders/balances/balance-rep
 import { getAmountDue, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { buyerContact, exportingSettings } from '../../../fixtures/invoices.ts'
 import { indexAllOrders, runReport } from '../../../fixtures/reports.ts'
 import {

@@ -14,13 +14,13 @@ import {
   type Credit,
   type CreditRequest,
 } from '../../../../node/shop/quotes/credits.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import {
   computeTotals,
   sumGross,
   type TaxLine,
   type TotalsInput,
 } from '../../../../node/shop/quotes/totals.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { createStateMachine } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 import { PricedOrder } from './priced-order.ts'

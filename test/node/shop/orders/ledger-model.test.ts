@@ -16,7 +16,7 @@ import {
 } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { runReport } from '../../../fixtures/reports.ts'
 import { cases, seed } from '../../../harness/settings.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'

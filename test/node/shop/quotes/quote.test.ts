@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { QuoteChoices, QuoteLine } from '../../../../node/shop/quotes/quote.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
 import { code, line, price } from './pricing.ts'
 

@@ -7,7 +7,7 @@ import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledge
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { isReadyToComplete } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { RandomShop } from '../../../fixtures/random-shop.ts'
 import { runReport, summarize } from '../../../fixtures/reports.ts'
 import { cases, seed } from '../../../harness/settings.ts'

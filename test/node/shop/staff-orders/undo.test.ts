@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { getCurrent } from '../../../../node/shop/orders/ledger/current.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { sum } from '../../../../node/util/lists.ts'
 import { LedgerShop, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
 import { variantId } from '../../../fixtures/stores.ts'
 

@@ -11,6 +11,7 @@ import type { Product, ProductFields } from '../../../../../node/shop/catalog/pr
 import { SoukError, isSoukError } from '../../../../../node/util/errors.ts'
 import { handleSchema } from '../../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../../node/util/ids.ts'
+import { sumBy } from '../../../../../node/util/lists.ts'
 import { hasPermission } from '../../../../core/auth/roles.ts'
 import type { AppContext } from '../../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.ts'
@@ -183,7 +184,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   let handle = pathHandle(context)
   const editing = await readEditing(visit, handle)
   const sections = readSections(visit, editing.form)
-  const otherErrorCount = sections.reduce((count, { errorCount }) => count + errorCount, 0)
+  const otherErrorCount = sumBy(sections, ({ errorCount }) => errorCount)
   const show = async (state: FormState) => {
     await setImmediate()
     return await editView(visit, requireProduct(shop, handle), { sections, ...state })

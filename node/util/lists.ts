@@ -1,0 +1,13 @@
+/** Functions on lists that the standard library lacks. */
+
+/** Returns the sum of the numbers, or 0 if there are none. */
+export function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0)
+}
+
+/** Returns the sum of `getNumber(item)` over all items, or 0 if there are none. */
+export function sumBy<Item>(items: Iterable<Item>, getNumber: (item: Item) => number): number {
+  let total = 0
+  for (const item of items) total += getNumber(item)
+  return total
+}

@@ -11,3 +11,13 @@ export function sumBy<Item>(items: Iterable<Item>, getNumber: (item: Item) => nu
   for (const item of items) total += getNumber(item)
   return total
 }
+
+/**
+ * Returns the items by the value of their property `key`. If two items have the same value, the later item is
+ * kept.
+ */
+export function indexBy<Item, Key extends keyof Item>(items: Iterable<Item>, key: Key): Map<Item[Key], Item> {
+  const index = new Map<Item[Key], Item>()
+  for (const item of items) index.set(item[key], item)
+  return index
+}

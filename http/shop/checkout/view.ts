@@ -7,6 +7,7 @@ import { legalPageKinds, legalSetting } from '../../../node/shop/content/legal.t
 import { hasRatesByCity } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../node/util/ids.ts'
+import { indexBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../core/ui/components.ts'
@@ -137,7 +138,7 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
  */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
-  const reported = new Map(shortages.map((shortage) => [shortage.variant, shortage]))
+  const reported = indexBy(shortages, 'variant')
   const short = sumByVariant(cart.items).flatMap((item) => {
     const { available } = reported.get(item.variant) ?? { available: isAvailable(shop, item) ? Infinity : 0 }
     return item.forSale && (available ?? 0) < item.quantity ? { ...item, available } : []

@@ -12,6 +12,7 @@ import {
   stockQuantitySchema,
 } from '../../../node/shop/stock/stock.ts'
 import { type FieldChange, limitChanges } from '../../../node/util/audit.ts'
+import { indexBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
@@ -67,7 +68,7 @@ export async function previewBatch(
       return [{ field: `variants.${name}.stock`, before: formatLevel(before), after: formatLevel(after) }]
     }),
   )
-  const entries = new Map(history.map((entry) => [entry.handle, entry]))
+  const entries = indexBy(history, 'handle')
   return {
     version,
     outcomes: outcomes.map((outcome, at) => ({ ...outcome, stockUpdated: differences[at]?.length ?? 0 })),

@@ -2,6 +2,7 @@
 
 import type { Person } from '../../../node/shop/staff/person.ts'
 import type { Audited } from '../../../node/util/audit.ts'
+import { indexBy } from '../../../node/util/lists.ts'
 import { defineService, type AppRequest } from '../../core/context.ts'
 import type { SensitiveChange } from '../../core/routes/sensitive.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -49,8 +50,7 @@ export function tellOwners(
   outbox.waiting += 1
   outbox.last = outbox.last
     .then(async () => {
-      for (const owner of new Map(owners.map((one) => [one.id, one])).values())
-        await send(shop, owner, content)
+      for (const owner of indexBy(owners, 'id').values()) await send(shop, owner, content)
     })
     .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to tell the owners of a change'))
     .finally(() => (outbox.waiting -= 1))

@@ -4,6 +4,7 @@ import { writeDurably } from '../../core/sqlite/group-commit.ts'
 import { collectReports } from '../../shop/events/delivery/history.ts'
 import { outcomes } from '../../shop/mail/classify.ts'
 import type { MailService } from '../../shop/mail/mailer.ts'
+import { indexBy } from '../../util/lists.ts'
 import type { Health } from '../monitoring/health.ts'
 import { Duty, readReport } from './duty.ts'
 import {
@@ -124,7 +125,7 @@ export class Notifier {
     const earlier = [...this.#seenTroubles.values()].filter(
       ({ key }) => this.#tracker.has(key) && !this.#ownKeys.includes(key),
     )
-    this.#seenTroubles = new Map([...troubles, ...earlier].map((trouble) => [trouble.key, trouble]))
+    this.#seenTroubles = indexBy([...troubles, ...earlier], 'key')
   }
 
   #situation(): Situation {

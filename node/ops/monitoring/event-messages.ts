@@ -3,6 +3,7 @@
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import type { MemberRecord } from '../../core/cluster/member.ts'
 import { formatDuration } from '../../util/durations.ts'
+import { indexBy } from '../../util/lists.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =
@@ -41,8 +42,8 @@ export function describeMemberChanges(
 ): EventMessage[] {
   // The first member list after startup produces no events, because there is nothing to compare it with.
   if (before.length === 0) return []
-  const old = new Map(before.map((member) => [member.node, member]))
-  const now = new Map(after.map((member) => [member.node, member]))
+  const old = indexBy(before, 'node')
+  const now = indexBy(after, 'node')
   const removed = before.filter(({ node }) => !now.has(node))
   return [
     ...after.flatMap((member) => describeChange(old.get(member.node), member) ?? []),

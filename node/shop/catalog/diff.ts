@@ -1,5 +1,6 @@
 import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '../../util/audit.ts'
 import type { VariantId } from '../../util/ids.ts'
+import { indexBy } from '../../util/lists.ts'
 import type { Metadata } from '../../util/metadata.ts'
 import type { Money } from '../../util/money.ts'
 import type { ProductFields } from './product.ts'
@@ -77,8 +78,8 @@ function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId
 }
 
 function* variantChanges(before: ProductFields, after: ProductFields): Generator<FieldChange> {
-  const old = new Map(before.variants.map((variant) => [variant.id, variant]))
-  const now = new Map(after.variants.map((variant) => [variant.id, variant]))
+  const old = indexBy(before.variants, 'id')
+  const now = indexBy(after.variants, 'id')
   const getName = nameVariants(new Map([...old, ...now]))
   for (const [id, variant] of old)
     if (!now.has(id)) yield fieldChange(`variants.${getName(id)}`, formatVariant(variant), null)

@@ -1,6 +1,7 @@
 /** Computes a product's fields after a change. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { indexBy } from '../../util/lists.ts'
 import { nested, withValues, type MessageValue } from '../../util/message.ts'
 import { mergeMetadata } from '../../util/metadata.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
@@ -155,7 +156,7 @@ function mergeVariants(
   }
   if (kept === undefined) return { variants: named, named, others }
   // Existing variants keep their positions, and new ones follow.
-  const byId = new Map([...before, ...named].map((variant) => [variant.id, variant]))
+  const byId = indexBy([...before, ...named], 'id')
   const isRepeated = byId.size < others.length + named.length
   return isRepeated
     ? invalid('two variants have the same id')

@@ -1,3 +1,4 @@
+import { indexBy } from '../../util/lists.ts'
 import type { Variant, VariantPatch } from './variant.ts'
 
 /** Returns the text by which a rule compares variants, or null if the rule does not apply to this one. */
@@ -37,7 +38,7 @@ export function matchVariants(
   variants: readonly Variant[],
 ): (Variant | undefined)[] {
   if (variants.length === 0) return patches.map(() => undefined)
-  const byId = new Map(variants.map((variant) => [variant.id, variant]))
+  const byId = indexBy(variants, 'id')
   const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
   const unmatched = new Set(variants).difference(new Set(matches))
   for (const { getKey, mustBeUnique } of rules) {

@@ -4,6 +4,7 @@ import { collectEffects } from '../../core/module.ts'
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
+import { indexBy } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartService } from '../carts/carts.ts'
 import type { QuoteService } from '../quotes/quotes.ts'
@@ -167,7 +168,7 @@ export class OrderService {
       .flatMap((intent) => validateIntent(intent) ?? [])
       .map((intent) => ({ ...intent, user }))
     const intents = [...inCart, ...this.#outbox.pendingIntents(user)]
-    return [...new Map(intents.map((intent) => [intent.id, intent])).values()]
+    return [...indexBy(intents, 'id').values()]
   }
 
   /**

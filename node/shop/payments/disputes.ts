@@ -4,7 +4,7 @@ import type { EntryPosition } from '../../core/log/commands.ts'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { succeeded } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { sumBy } from '../../util/lists.ts'
+import { indexBy, sumBy } from '../../util/lists.ts'
 import { updateHold } from '../orders/changes/marks.ts'
 import type { HistoryEntry, OrderRecord } from '../orders/order.ts'
 import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
@@ -84,7 +84,7 @@ function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
 
 /** Returns the record with the present states of a payment's disputes, or null if nothing changes. */
 export function mergeDisputes(record: PaymentRecord, body: DisputesBody): PaymentRecord | null {
-  const merged = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
+  const merged = indexBy(record.disputes, 'id')
   for (const report of body.disputes) {
     // A provider may list a reversal among the refunds too. It counts as what was recorded first.
     if (record.refunds.some(({ id }) => id === report.id)) continue

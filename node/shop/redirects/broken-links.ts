@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { hourMs } from '../../util/durations.ts'
+import { indexBy } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
 
@@ -74,7 +75,7 @@ export class BrokenLinkService {
   /** Returns the sums of all members that respond, those with the most visitors first. */
   async list(): Promise<BrokenLink[]> {
     const { failureDetector, rpc: router } = this.#core
-    const sums = new Map(this.#listOwn().map((link) => [link.path, link]))
+    const sums = indexBy(this.#listOwn(), 'path')
     const add = (links: readonly BrokenLink[] = []): void => {
       for (const { path, visitors, requests } of links) {
         const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import type { Core } from '../../core/core.ts'
 import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
+import { indexBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import type { Staff } from '../../util/staff.ts'
 import type { Batch } from '../records/batch.ts'
@@ -56,7 +57,7 @@ export class ApiKeys {
   /** Returns the key with this secret, or null if it is unknown, revoked or expired. */
   find(secret: string): ApiKey | null {
     const keys = this.list()
-    const byHash = this.#byHash.getOrInsertComputed(keys, () => new Map(keys.map((key) => [key.hash, key])))
+    const byHash = this.#byHash.getOrInsertComputed(keys, () => indexBy(keys, 'hash'))
     const key = byHash.get(hashSecret(secret))
     return key === undefined || this.isExpired(key) ? null : key
   }

@@ -16,6 +16,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '../../../../node/shop/catalog/variant.ts'
+import { indexBy } from '../../../../node/util/lists.ts'
 import { nested, withValues } from '../../../../node/util/message.ts'
 import { quote, looksConverted } from '../../../core/csv/cells.ts'
 import { LineError } from '../../../core/csv/table.ts'
@@ -107,7 +108,7 @@ function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Var
   if (known.length === 0) return []
   const patches = variants.map(({ patch }) => patch)
   const hasTitles = patches.some(({ title }) => title !== undefined)
-  const byId = new Map(known.map((variant) => [variant.id, variant]))
+  const byId = indexBy(known, 'id')
   const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
   return matchVariants(patches, comparable).map((match) => match && byId.get(match.id))
 }

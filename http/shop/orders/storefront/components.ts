@@ -34,6 +34,7 @@ import {
   listShipments,
   type Shipment,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { indexBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { factList, itemList, notice, type Fact } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -84,7 +85,7 @@ export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
   if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
   if (unpaidLimit !== undefined) return [unpaidLimitText(i18n, unpaidLimit)]
   if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
-  const titled = new Map(lines.map((line) => [line.variant, line]))
+  const titled = indexBy(lines, 'variant')
   return shortages
     .filter(({ available, requested }) => (available ?? 0) < requested)
     .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))

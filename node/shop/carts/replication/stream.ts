@@ -1,4 +1,5 @@
 import type { MemberId, UserId } from '../../../util/ids.ts'
+import { indexBy } from '../../../util/lists.ts'
 import type { CartContext } from '../carts-table.ts'
 import { cartBatches, type CartAck, type CartTransfer, type CartWatermark } from '../messages.ts'
 import type { Change } from '../store.ts'
@@ -154,7 +155,7 @@ export class CartStream {
     const sent = Array.from(cartBatches(queue.items.values()), (batch) =>
       this.#replicator.send(member, batch),
     )
-    queue.acks.resolve(Promise.all(sent).then((acks) => new Map(acks.flat().map((ack) => [ack.user, ack]))))
+    queue.acks.resolve(Promise.all(sent).then((acks) => indexBy(acks.flat(), 'user')))
   }
 }
 

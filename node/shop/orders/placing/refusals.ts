@@ -5,6 +5,7 @@
  */
 
 import type { OrderIntent } from '../../../../crdt/types.ts'
+import { indexBy } from '../../../util/lists.ts'
 import { omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 
@@ -33,7 +34,7 @@ export function findEvidence(
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
   const unavailable: OrderIntent['lines'][number][] = []
   const repriced: OrderIntent['lines'][number][] = []
-  for (const line of new Map(intent.lines.map((one) => [one.variant, one])).values()) {
+  for (const line of indexBy(intent.lines, 'variant').values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
     else if (info.price !== line.unitPrice) repriced.push(line)

@@ -7,6 +7,7 @@ import { query } from '../../../core/module.ts'
 import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
+import { indexBy } from '../../../util/lists.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
 import {
   orderPageQuerySchema,
@@ -254,7 +255,7 @@ export class OrderReads {
     const targets = this.#listHolders(user).filter((member) => member !== this.#context.selfId)
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
     const all = [...this.#localPending(user), ...responses.flat()]
-    const byId = new Map(all.map((order) => [order.id, order]))
+    const byId = indexBy(all, 'id')
     return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
   }
 

@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { omitUndefined, text, variantIdSchema } from '../../../../../node/util/id-schemas.ts'
 import { tryParseJson } from '../../../../../node/util/json.ts'
+import { indexBy } from '../../../../../node/util/lists.ts'
 import { check } from '../../../../core/routes/input.ts'
 import type { FormValues } from '../../../../core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '../../../../core/ui/forms/form-input.ts'
@@ -47,7 +48,7 @@ const stateSchema = z.object({
 
 /** Returns the value of the input `state`. `stored` is the unedited draft. */
 export function encodeState(draft: Draft, stored: Draft): string {
-  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
+  const byId = indexBy(stored.variants, 'id')
   const variants = draft.variants.map((variant) => {
     const base = byId.get(variant.id) ?? blankVariant
     const entry: z.infer<typeof entrySchema> = variant.id === null ? {} : { id: variant.id }
@@ -65,7 +66,7 @@ export function encodeState(draft: Draft, stored: Draft): string {
 function decodeState(state: string | undefined, stored: Draft): Draft {
   if (state === undefined) return stored
   const { options, variants, ...view } = check(stateSchema, tryParseJson(state), 'form: state')
-  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
+  const byId = indexBy(stored.variants, 'id')
   return {
     ...stored,
     ...view,

@@ -7,6 +7,7 @@ import { environmentName, type Variables } from '../../node/process/flags/comman
 import { joinHostPort, splitHostPort } from '../../node/process/flags/flag-values.ts'
 import type { NodeFlags } from '../../node/process/flags/flags.ts'
 import { formatDuration } from '../../node/util/durations.ts'
+import { ascending } from '../../node/util/lists.ts'
 import { seePage } from '../../node/util/pages.ts'
 import { tryFetch } from '../client.ts'
 import { CliError, getErrorCode, getErrorMessage } from '../errors.ts'
@@ -103,7 +104,7 @@ export class Preflight {
     const domain = findDomain(this.#settings)
     if (domain === null) return { own: [], others: [] }
     const found = await this.#machine.resolve(domain)
-    const all = found.toSorted((one, other) => Number(isIPv6(one)) - Number(isIPv6(other)))
+    const all = found.toSorted(ascending((one) => Number(isIPv6(one))))
     const isOwn = await Promise.all(all.map((address) => this.#isOwn(address)))
     const own = all.filter((_, index) => isOwn[index])
     if (all.length === 0)

@@ -18,6 +18,7 @@ import {
 } from '../../node/process/hosts/setting-changes.ts'
 import { requestSizeBytesMax } from '../../node/util/host-services.ts'
 import { tryParseJson } from '../../node/util/json.ts'
+import { descending } from '../../node/util/lists.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
@@ -63,7 +64,7 @@ function deleteOldProgress(directory: string): void {
     const path = join(directory, name)
     return { path, writtenMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }
   })
-  for (const { path } of files.sort((one, other) => other.writtenMs - one.writtenMs).slice(progressFilesMax))
+  for (const { path } of files.sort(descending(({ writtenMs }) => writtenMs)).slice(progressFilesMax))
     rmSync(path, { force: true })
 }
 

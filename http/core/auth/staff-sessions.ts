@@ -5,6 +5,7 @@ import type { NodeApi, ApiKey, ApiKeys, People, Person } from '../../../node/api
 import { dayMs, hourMs, minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
+import { descending } from '../../../node/util/lists.ts'
 import type { ClientIpResolver } from '../server/client-ip.ts'
 import { toTokenStaff, type Role, type Staff } from './roles.ts'
 import type { StaffTokens } from './staff-tokens.ts'
@@ -161,7 +162,7 @@ export class StaffSessions {
       const session = claims !== undefined && this.#isOpen(claims) ? this.#resolve(claims) : null
       return session === null ? [] : [{ ...use, ...session }]
     })
-    return listed.toSorted((one, other) => other.usedAtMs - one.usedAtMs)
+    return listed.toSorted(descending(({ usedAtMs }) => usedAtMs))
   }
 
   /** Returns a token that says that the session's holder has just shown their credentials again. */

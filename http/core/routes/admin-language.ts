@@ -1,4 +1,5 @@
 import { accepts } from 'hono/accepts'
+import { descending } from '../../../node/util/lists.ts'
 import type { AppRequest } from '../context.ts'
 import { adminLanguages, withAdminLanguage, type AdminLanguage } from '../ui/i18n/admin.ts'
 
@@ -18,7 +19,7 @@ export function inAdminLanguage<Result>({ shop, context }: AppRequest, work: () 
     header: 'Accept-Language',
     supports: [],
     default: 'en',
-    match: (ranges) => findLanguage(ranges.toSorted((one, other) => other.q - one.q).map(({ type }) => type)),
+    match: (ranges) => findLanguage(ranges.toSorted(descending(({ q }) => q)).map(({ type }) => type)),
   })
   return withAdminLanguage(findLanguage([chosen, accepted]), work)
 }

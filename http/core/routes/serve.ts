@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { KeyedMutex } from '../../../node/util/keyed-mutex.ts'
+import { ascending } from '../../../node/util/lists.ts'
 import { overloaded } from '../../../node/util/timing.ts'
 import { type AppContext, withI18n } from '../context.ts'
 import type { Cost } from '../server/rate-limits/costs.ts'
@@ -34,7 +35,7 @@ const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
 export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
   // `~` sorts after every character of a literal segment.
   const ranked = routes.map((route) => ({ route, rank: toRouterPath(route.path).replace(/:\w+/g, '~') }))
-  for (const { route } of ranked.sort((one, other) => (one.rank < other.rank ? -1 : 1))) serve(shop, route)
+  for (const { route } of ranked.sort(ascending(({ rank }) => rank))) serve(shop, route)
 }
 
 function serve(shop: AppContext, spec: Route): void {

@@ -1,6 +1,7 @@
 /** The admin page that shows each node's extensions. */
 
 import { html } from 'hono/html'
+import { ascending } from '../../../node/util/lists.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -11,7 +12,7 @@ export const extensionsPath = '/admin/extensions'
 /** The list of extensions. */
 export const extensionPages = adminPage('system').get(extensionsPath, ({ shop }) => {
   const states = shop.node.extensions.list()
-  states.sort((one, other) => (`${one.name} ${one.node}` < `${other.name} ${other.node}` ? -1 : 1))
+  states.sort(ascending(({ name, node }) => `${name} ${node}`))
   const rows = states.map(({ name, node, hash, failing, invalidCount }) => {
     const problems = [
       ...(failing === undefined ? [] : [html`${t('Failing')}: <span lang="en">${failing}</span>`]),

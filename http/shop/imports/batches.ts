@@ -7,6 +7,7 @@ import { variantsMax } from '../../../node/shop/catalog/variant.ts'
 import type { ImportedProduct } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseCommandId } from '../../../node/util/ids.ts'
+import { ascending } from '../../../node/util/lists.ts'
 import { nested, withValues, type Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { Header } from '../../core/csv/table.ts'
@@ -167,7 +168,7 @@ export class ImportTally {
   /** Returns the import report, which includes `diff` only for a dry run. */
   toReport(isDryRun: boolean): ImportReport {
     const { created, updated, unchanged } = this.counts
-    const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
+    const rejected = this.#rejected.items.toSorted(ascending(({ line }) => line))
     const { catalogVersion, ignoredValues } = this
     const warnings = this.warnings.list()
     return {

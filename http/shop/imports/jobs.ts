@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { descending } from '../../../node/util/lists.ts'
 import { roles, type Role } from '../../core/auth/roles.ts'
 import { defineService, type Services } from '../../core/context.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
@@ -127,7 +128,7 @@ class ImportJobs {
   }
 
   async newestFirst(): Promise<ImportJob[]> {
-    return (await this.#find(null)).toSorted((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))
+    return (await this.#find(null)).toSorted(descending(({ startedAt }) => Date.parse(startedAt)))
   }
 
   async #find(id: string | null): Promise<ImportJob[]> {

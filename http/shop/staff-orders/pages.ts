@@ -10,6 +10,7 @@ import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-o
 import type { StockItem } from '../../../node/shop/stock/stock.ts'
 import { SoukError, ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
 import { type OrderId, type Sku } from '../../../node/util/ids.ts'
+import { descending } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -61,7 +62,7 @@ async function findVariants(
     new Set(title.toLowerCase().split(/[^\p{L}\p{N}]+/u)).intersection(new Set(words)).size
   return items
     .filter(({ status }) => status !== 'archived')
-    .sort((one, other) => countWords(other) - countWords(one))
+    .sort(descending(countWords))
     .slice(0, resultsMax)
 }
 

@@ -12,6 +12,7 @@ import type { ImageSync } from '../../shop/images/sync.ts'
 import { formatOrderNumber } from '../../shop/orders/order-number.ts'
 import { hasErrorCode, SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
+import { ascending } from '../../util/lists.ts'
 import { noPrimary } from '../../util/timing.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summary } from './file.ts'
@@ -212,7 +213,7 @@ export class BackupService {
     const index = await log.query(appliedIndexQuery, {})
     const primary = primaryTracker.primary()?.id
     const rank = (voter: MemberId): number => (voter === selfId ? 0 : voter === primary ? 2 : 1)
-    const voters = primaryTracker.voters().toSorted((one, other) => rank(one) - rank(other))
+    const voters = primaryTracker.voters().toSorted(ascending(rank))
     for (const voter of voters) {
       try {
         return { voter, ...(await this.#openAt(voter, index)) }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { Setting } from '../../shop/settings/setting.ts'
 import { memberIdSchema, text } from '../../util/id-schemas.ts'
+import { ascending } from '../../util/lists.ts'
 
 /** The most names besides the domain and the admin's. */
 export const aliasesMax = 4
@@ -93,6 +94,6 @@ export function withEntry(state: AcmeState, entry: Entry): AcmeState {
   const replaced = findEntry(state, entry.name, entry.directoryUrl)
   const others = state.entries
     .filter((other) => other !== replaced)
-    .toSorted((one, other) => Number(one.certificate === null) - Number(other.certificate === null))
+    .toSorted(ascending(({ certificate }) => Number(certificate === null)))
   return { ...state, entries: [entry, ...others].slice(0, entriesMax) }
 }

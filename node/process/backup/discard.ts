@@ -13,6 +13,7 @@ import type { RestoringStores } from '../../ops/backup/restore/restore.ts'
 import { mapConcurrently } from '../../util/concurrency.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { formatCount } from '../../util/format-count.ts'
+import { ascending } from '../../util/lists.ts'
 import { UsageError } from '../flags/command-line.ts'
 import { RestoreWorkspace } from '../recovery/restore-workspace.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
@@ -76,7 +77,7 @@ export async function discardTimeline(
   const others = timelines.filter((one) => one !== timeline)
   const live = others
     .filter((one) => one.origin === timeline.origin && listCompleteBackups(one).length > 0)
-    .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
+    .toSorted(ascending((one) => findSpan(one).endMs))
     .at(-1)
   if (live === undefined)
     throw new SoukError('conflict', `${formatName(timeline)} has the shop’s only backup`)

@@ -3,6 +3,7 @@ import { withMetadata } from '../../../crdt/lines.ts'
 import type { CartContents, CartLine } from '../../../crdt/types.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import type { UserId, VariantId } from '../../util/ids.ts'
+import { descending } from '../../util/lists.ts'
 import type { CartItemView, CartView, CartLineView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
 import { cartTotal, encodeCartToken, sortBySku } from './pricing.ts'
@@ -24,7 +25,7 @@ function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, numbe
     if (!isRepriced) return []
     return [{ intent, prices: new Map(intent.lines.map(({ variant, unitPrice }) => [variant, unitPrice])) }]
   })
-  const newest = candidates.toSorted((one, other) => other.intent.createdAtMs - one.intent.createdAtMs)[0]
+  const newest = candidates.toSorted(descending(({ intent }) => intent.createdAtMs))[0]
   return newest?.prices ?? noPrices
 }
 

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { foldEmail } from '../../util/email.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { ascending } from '../../util/lists.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import type { SettingsTable } from '../settings/settings-table.ts'
@@ -85,7 +86,7 @@ export class DiscountTable {
     const discount = this.get(code)
     const after = before.filter((other) => other.code !== code)
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
-    const json = JSON.stringify(after.toSorted((a, b) => (a.code < b.code ? -1 : 1)))
+    const json = JSON.stringify(after.toSorted(ascending(({ code }) => code)))
     if (json !== JSON.stringify(before)) this.#settings.put({ name: automaticSetting, revision: index, json })
     // Clear the cache: one log entry can change several codes, so the revision alone does not show a change.
     this.#automatic = null

@@ -1,6 +1,7 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '../../util/image.ts'
+import { ascending } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
@@ -176,6 +177,6 @@ export class ImageService {
     const getGroup = (id: MemberId): number =>
       failureDetector.isSlow(id) ? 2 : Number(members.get(id)?.zone === zone)
     const ranked = failureDetector.livePeers().map((id) => ({ id, rank: random.next() + getGroup(id) }))
-    return ranked.toSorted((one, other) => one.rank - other.rank).map(({ id }) => id)
+    return ranked.toSorted(ascending(({ rank }) => rank)).map(({ id }) => id)
   }
 }

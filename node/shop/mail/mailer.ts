@@ -4,6 +4,7 @@ import type { ResponseOf } from '../../core/network/messages.ts'
 import { hourMs } from '../../util/durations.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import { ignoreExpected, SoukError } from '../../util/errors.ts'
+import { ascending } from '../../util/lists.ts'
 import { every, noPrimary, repeatingTask } from '../../util/timing.ts'
 import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
@@ -120,7 +121,7 @@ export class MailService {
       isOn,
       nodes: reports
         .map((report) => ({ node: report.node, hasSmtp: report.hasSmtp }))
-        .toSorted((one, other) => (one.node < other.node ? -1 : 1)),
+        .toSorted(ascending(({ node }) => node)),
       queues: primary?.queues ?? [],
       problem: primary === undefined ? null : hasSmtp ? this.#findProblem(primary) : 'no-smtp',
       deliveries: mergeDeliveries(reports),

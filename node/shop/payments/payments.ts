@@ -1,6 +1,6 @@
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { sumBy } from '../../util/lists.ts'
+import { ascending, sumBy } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import { trackValue } from '../../util/read-set.ts'
 import { overloaded, repeatingTask } from '../../util/timing.ts'
@@ -270,6 +270,6 @@ export class GatewayService {
       ...failureDetector.livePeers().map((member) => rpc.tryRequest(member, connectionRpc, {}, options)),
     ])
     const nodes = [own, ...others.filter((other) => other !== null)]
-    return { nodes: nodes.toSorted((one, other) => (one.node < other.node ? -1 : 1)), backlog }
+    return { nodes: nodes.toSorted(ascending(({ node }) => node)), backlog }
   }
 }

@@ -1,6 +1,6 @@
 /** Chooses the one discount of an order. The same function runs for the cart and in the state machine. */
 
-import { sumBy } from '../../util/lists.ts'
+import { ascending, sumBy } from '../../util/lists.ts'
 import { checkConditions, type AppliedDiscount } from '../discounts/discount.ts'
 import type { DiscountRows } from '../discounts/discounts-table.ts'
 import { applyToLines } from '../discounts/scope.ts'
@@ -53,6 +53,6 @@ export function findBestQuote(
     .filter((other) => hasDelivery(other) || !hasDelivery(entered))
   const all = [entered, ...others]
   const shippable = all.filter(({ shippingProblem }) => shippingProblem === null)
-  const ranked = (shippable.length > 0 ? shippable : all).toSorted((a, b) => a.quote.total - b.quote.total)
+  const ranked = (shippable.length > 0 ? shippable : all).toSorted(ascending(({ quote }) => quote.total))
   return ranked.find(({ quote }) => quote.total === shownTotal) ?? ranked[0]!
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
+import { ascending } from '../../util/lists.ts'
 import { percentSchema } from '../../util/money.ts'
 import { taxClassSchema } from '../catalog/variant.ts'
 import { exemptionSchema } from './exemption.ts'
@@ -85,7 +86,7 @@ export function startDueRates(rates: TaxRate[], now: string): TaxRate[] {
   const due = rates.filter((rate) => isDue(rate, now))
   if (due.length === 0) return rates
   const started = due
-    .sort((one, other) => Number(one.startsAt! > other.startsAt!) - Number(one.startsAt! < other.startsAt!))
+    .sort(ascending(({ startsAt }) => startsAt!))
     .map(({ firstDay: _firstDay, startsAt: _startsAt, ...rate }) => rate)
   const all = [...rates.filter((rate) => !isDue(rate, now)), ...started]
   return [...new Map(all.map((rate) => [toTaxRateKey(rate), rate])).values()]

@@ -1,6 +1,7 @@
 /** Chooses the tax rates for a destination. */
 
 import { isInEuropeanUnion } from '../../util/european-union.ts'
+import { ascending } from '../../util/lists.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
 import type { Exemption } from './exemption.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'
@@ -55,7 +56,7 @@ function matchRates(rules: TaxRules, country: string | undefined, destination: D
   const matching = [...imported.toReversed(), ...listCountryRates(settings, country)]
     .map((rate) => ({ rate, rank: rank(rate) }))
     .filter((match) => match.rank >= 0)
-    .sort((one, other) => one.rank - other.rank)
+    .sort(ascending(({ rank }) => rank))
   const standard = matching.findLast(({ rate }) => rate.taxClass === null)
   const rankMin = standard?.rate.rate === '0' ? standard.rank : 0
   return new Map(matching.filter((match) => match.rank >= rankMin).map(({ rate }) => [rate.taxClass, rate]))

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Logger } from '../../util/clock.ts'
+import { ascending } from '../../util/lists.ts'
 import { LruMap } from '../../util/lru.ts'
 import { trackReads } from '../../util/read-set.ts'
 import { warnOfUnknownField } from '../../util/stored.ts'
@@ -113,7 +114,7 @@ export class Replica<Value> {
 
   /** Returns the valid summaries of `listNaming`, in order. */
   listNamingSummaries(handle: string): unknown[] {
-    const sorted = this.listNaming(handle).toSorted((one, other) => (one.position < other.position ? -1 : 1))
+    const sorted = this.listNaming(handle).toSorted(ascending(({ position }) => position))
     return sorted.flatMap(({ id, revision }) => {
       const known = this.#summaries.get(id)
       return (known?.revision === revision ? known.value : this.#loadSummary(id)) ?? []

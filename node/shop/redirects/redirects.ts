@@ -5,6 +5,7 @@ import type { ChangePuller } from '../../core/log/change-puller.ts'
 import { query } from '../../core/module.ts'
 import { invalidField } from '../../util/field-errors.ts'
 import type { CommandId, LogIndex } from '../../util/ids.ts'
+import { descending } from '../../util/lists.ts'
 import { Watermark, yieldToEventLoop } from '../../util/timing.ts'
 import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
 import { redirectRowSchema, redirectsPerCommandMax, type Redirect, type RedirectFields } from './redirect.ts'
@@ -89,7 +90,7 @@ export class RedirectService {
         const target = redirects.findTarget(source)
         return target === null ? [] : { path: source, target }
       })
-      .sort((one, other) => count(other.path) - count(one.path))
+      .sort(descending(({ path }) => count(path)))
   }
 
   /**

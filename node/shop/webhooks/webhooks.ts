@@ -2,6 +2,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
+import { ascending } from '../../util/lists.ts'
 import { atField, withValues } from '../../util/message.ts'
 import { every } from '../../util/timing.ts'
 import type { Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
@@ -63,9 +64,7 @@ export class WebhookService {
     const webhooks = this.#all()
     if (webhooks.length === 0) return []
     const reports = await this.#collectReports(null)
-    return webhooks
-      .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-      .map((webhook) => toView(webhook, reports))
+    return webhooks.toSorted(ascending(({ name }) => name)).map((webhook) => toView(webhook, reports))
   }
 
   /** Returns a webhook with its recent deliveries, newest first, or null if it does not exist. */

@@ -1,5 +1,7 @@
 /** Reads the inputs of forms that edit stored data. */
 
+import { ascending } from '../../../../node/util/lists.ts'
+
 /**
  * Returns an input's trimmed text, or exactly the `stored` text if the input is absent or untouched. Browsers
  * normalize the line breaks of a textarea, and strip those of a single-line input.
@@ -26,5 +28,5 @@ export function moveToPositions<Item>(
     // position.
     return { item, sortKey: position + Math.sign(position - before) / 2 }
   })
-  return keyed.sort((one, other) => one.sortKey - other.sortKey).map(({ item }) => item)
+  return keyed.sort(ascending(({ sortKey }) => sortKey)).map(({ item }) => item)
 }

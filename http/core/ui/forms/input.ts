@@ -1,5 +1,6 @@
 /** A typed input renders its controls, formats a value as their text, and parses that text back. */
 
+import { ascending } from '../../../../node/util/lists.ts'
 import { type Content, type Errors, type FormState, type FormValues, hasErrors } from './fields.ts'
 
 /** The result of parsing text that is not a valid value. */
@@ -155,6 +156,6 @@ export function findControl(inputs: Inputs, path: string): string | undefined {
       return { name, parts: definition.parts, position }
     })
     .filter(({ position }) => position >= 0)
-    .sort((one, other) => one.position - other.position)
+    .sort(ascending(({ position }) => position))
   return first?.parts === undefined ? first?.name : findControl(first.parts, path)
 }

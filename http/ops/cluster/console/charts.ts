@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { Measure, Series, StatsSeries } from '../../../../node/ops/monitoring/stats.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
-import { sumBy } from '../../../../node/util/lists.ts'
+import { ascending, sumBy } from '../../../../node/util/lists.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
@@ -70,7 +70,7 @@ function formatNumber(value: number): string {
  */
 function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const drawn = lines.map((line) => ({ ...line, points: downsample(line.series) }))
-  const ranked = drawn.toSorted((one, other) => (one.series.at(-1) ?? -1) - (other.series.at(-1) ?? -1))
+  const ranked = drawn.toSorted(ascending(({ series }) => series.at(-1) ?? -1))
   const worst = ranked.at(-1)
   const now = worst?.series.at(-1) ?? null
   const peak = highest(drawn.flatMap(({ points }) => points)) ?? 0

@@ -8,6 +8,7 @@ import {
   findShippingRates,
   listShippingOptions,
 } from '../../../../node/shop/quotes/shipping.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -25,7 +26,7 @@ function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBac
   const rates = findShippingRates(shippingRates, { country }).filter(({ pickup }) => pickup === undefined)
   const { amount, currency } = variant.price
   const weightGrams = variant.weightGrams ?? 0
-  const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort((a, b) => a.price - b.price)
+  const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort(ascending(({ price }) => price))
   if (cheapest === undefined) return []
   const texts = [isBackordered ? '' : deliveryText(i18n, cheapest)]
   const threshold = findFreeThreshold(rates, weightGrams, amount)

@@ -9,6 +9,7 @@ import type {
   ProductSort,
 } from '../../../../node/shop/search/product-query.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { descending } from '../../../../node/util/lists.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { collectionPath } from '../../../core/paths.ts'
@@ -99,7 +100,7 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
 
 /** Renders links to the largest categories. */
 function categoryLinks(categories: readonly FacetCount[]): Html {
-  const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
+  const most = [...categories].sort(descending(({ count }) => count)).slice(0, suggestedCategoriesMax)
   const link = ({ name, count }: FacetCount): Html =>
     html`<a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>`
   return itemList(most.map(link), 'suggested chips plain-list breakable')

@@ -16,7 +16,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '../../../../node/shop/catalog/variant.ts'
-import { indexBy } from '../../../../node/util/lists.ts'
+import { ascending, indexBy } from '../../../../node/util/lists.ts'
 import { nested, withValues } from '../../../../node/util/message.ts'
 import { quote, looksConverted } from '../../../core/csv/cells.ts'
 import { LineError } from '../../../core/csv/table.ts'
@@ -139,7 +139,7 @@ export function keepVariantOrder(product: FileProduct, before: ProductFields | n
     const match = matches[index]
     return { variant, position: (match && positions.get(match.id)) ?? positions.size }
   })
-  positioned.sort((one, other) => one.position - other.position)
+  positioned.sort(ascending(({ position }) => position))
   return { ...product, variants: positioned.map(({ variant }) => variant) }
 }
 
@@ -166,7 +166,7 @@ function chooseOptions(
       known[index] !== undefined && JSON.stringify(options) === JSON.stringify(known[index].options),
   )
   if (isSame || variants.every(({ patch }) => patch.options === undefined)) return undefined
-  return deriveOptions(all).sort((a, b) => optionNames.indexOf(a.name) - optionNames.indexOf(b.name))
+  return deriveOptions(all).sort(ascending(({ name }) => optionNames.indexOf(name)))
 }
 
 /** No file has a column for focal points, so an image keeps the one that staff have set. */

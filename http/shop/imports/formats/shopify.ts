@@ -10,6 +10,7 @@ import { singleVariantTitle, type VariantPatch } from '../../../../node/shop/cat
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
 import { handleSchema } from '../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import { nested, withValues } from '../../../../node/util/message.ts'
 import { parseBoolean, quote } from '../../../core/csv/cells.ts'
 import { LineError, type Header, type Row } from '../../../core/csv/table.ts'
@@ -153,7 +154,7 @@ function readImages({ columns, values }: Reading, rows: Rows): ProductFields['im
     if (src) found.getOrInsert(`${position} ${src}`, { src, alt, position })
     else if (alt.trim() !== '') values.ignore(columns.imageAlt)
   }
-  return [...found.values()].sort((a, b) => a.position - b.position).map(({ src, alt }) => ({ src, alt }))
+  return [...found.values()].sort(ascending(({ position }) => position)).map(({ src, alt }) => ({ src, alt }))
 }
 
 /** A row without a SKU, price or option value only adds an image, unless the product has no other rows. */

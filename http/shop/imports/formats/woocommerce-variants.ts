@@ -1,6 +1,7 @@
 /** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
 
 import { variantsMax, type VariantPatch, type Variant } from '../../../../node/shop/catalog/variant.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import { withValues } from '../../../../node/util/message.ts'
 import { parseBoolean } from '../../../core/csv/cells.ts'
 import { LineError, type Row } from '../../../core/csv/table.ts'
@@ -213,12 +214,10 @@ export function readVariations(
   const { warn } = reading.values
   const getPosition = (row: Row): number => Number(row.text(reading.columns.position)) || 0
   const toKey = ({ name }: Attribute): string => name.toLowerCase()
-  const variations = rows
-    .toSorted((a, b) => getPosition(a) - getPosition(b))
-    .map((row) => ({
-      row,
-      own: new Map(readAttributes(reading, row, parent).map((one) => [toKey(one), one])),
-    }))
+  const variations = rows.toSorted(ascending(getPosition)).map((row) => ({
+    row,
+    own: new Map(readAttributes(reading, row, parent).map((one) => [toKey(one), one])),
+  }))
   const used = new Map(variations.flatMap(({ own }) => [...own]))
   const declared = new Map(attributes.filter((one) => used.has(toKey(one))).map((one) => [toKey(one), one]))
   for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })

@@ -8,6 +8,7 @@ import {
   type Audience,
 } from '../../../../node/shop/mail/mail.ts'
 import type { MailStatus } from '../../../../node/shop/mail/status.ts'
+import { descending } from '../../../../node/util/lists.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
@@ -90,7 +91,7 @@ function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
 function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
   const rows = queues
     .flatMap(({ audience, state }) => state.givenUp.map((failed) => ({ ...failed, audience })))
-    .toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at))
+    .toSorted(descending(({ at }) => Date.parse(at)))
     .map(({ event, audience, at }) => [
       relativeTime(shop, at),
       t(audienceNames[audience]),

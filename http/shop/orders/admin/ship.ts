@@ -5,6 +5,7 @@ import { isOpenStatus, isSale } from '../../../../node/shop/orders/ledger/ledger
 import type { OrderRecord, Tracking } from '../../../../node/shop/orders/order.ts'
 import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { descending } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, computeCommandId } from '../../../core/routes/input.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
@@ -58,7 +59,7 @@ export async function suggestCarrier(shop: AppContext, orders: readonly OrderRec
   const parcels = [...orders, ...(recent?.items ?? [])]
     .flatMap((order) => listShipments(order).map((one) => ({ ...one, method: getMethod(order) })))
     .filter(({ carrier }) => carrier !== undefined)
-    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at))
+    .sort(descending(({ at }) => Date.parse(at)))
   const suggest = (method: string): string =>
     parcels.find((one) => one.method === method)?.carrier ?? findCarrier(method) ?? parcels[0]?.carrier ?? ''
   const [carrier = '', other] = new Set(orders.map(getMethod).map(suggest))

@@ -8,6 +8,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
@@ -32,9 +33,7 @@ export async function loadOrders(shop: AppContext, ids: readonly string[]): Prom
     throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
   const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
   const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
-  return found
-    .map(({ order }) => order)
-    .toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+  return found.map(({ order }) => order).toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
 }
 
 /**

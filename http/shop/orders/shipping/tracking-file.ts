@@ -20,6 +20,7 @@ import {
 import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { parseCode } from '../../../core/csv/cells.ts'
@@ -239,5 +240,5 @@ export async function importTracking(
     }
     return group.map((row, index) => ({ ...row, order, outcome: outcomes[index]! }))
   })
-  return results.flat().sort((one, other) => one.line - other.line)
+  return results.flat().sort(ascending(({ line }) => line))
 }

@@ -9,6 +9,7 @@ import { listCountryRates } from '../../../../node/shop/quotes/tax.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
@@ -62,7 +63,7 @@ function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate
 function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate[] {
   return taxRates
     .filter((rate) => rate.country === country && !isCurrent(rate))
-    .sort((one, other) => Date.parse(one.firstDay!) - Date.parse(other.firstDay!))
+    .sort(ascending(({ firstDay }) => Date.parse(firstDay!)))
 }
 
 function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Html[] {

@@ -7,6 +7,7 @@ import { findShippingRates, type ShippingRate } from '../../../../node/shop/quot
 import { isCurrent, isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '../../../../node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
+import { ascending } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
@@ -16,7 +17,7 @@ import { countryName, describeCountries } from './places.ts'
 
 /** Returns the smallest number from 0 that no range covers, or Infinity. */
 function findGap(ranges: readonly Range[]): number {
-  const sorted = ranges.toSorted((one, other) => one[0] - other[0])
+  const sorted = ranges.toSorted(ascending((one) => one[0]))
   return sorted.reduce((next, [least, most]) => (least <= next ? Math.max(next, most + 1) : next), 0)
 }
 

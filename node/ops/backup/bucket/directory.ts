@@ -1,5 +1,6 @@
 import type { Core } from '../../../core/core.ts'
 import type { NodeName } from '../../../util/ids.ts'
+import { descending } from '../../../util/lists.ts'
 import { every } from '../../../util/timing.ts'
 import { directoryHeartbeat } from '../messages.ts'
 import type { BucketPeers } from './peers.ts'
@@ -51,7 +52,7 @@ export class DirectoryMonitor {
     })
     const groups = Map.groupBy(reports, ({ location }) => location)
     groups.delete(null)
-    const [largest] = [...groups.values()].toSorted((one, other) => other.length - one.length)
+    const [largest] = [...groups.values()].toSorted(descending(({ length }) => length))
     // If no member can read it, the writer reports why.
     if (largest === undefined || fence.isCopy()) return []
     return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)

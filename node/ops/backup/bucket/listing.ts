@@ -9,7 +9,7 @@
 
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'
-import { indexBy } from '../../../util/lists.ts'
+import { ascending, indexBy } from '../../../util/lists.ts'
 import { belongsTo, splitHistories, type History } from '../history/histories.ts'
 import {
   createEmptyTimeline,
@@ -65,7 +65,7 @@ export async function take<Item>(items: AsyncIterable<Item>, count: number): Pro
 /** Returns objects in log order, without duplicates. */
 function sortByKey<Item extends Pick<StoredObject, 'key'>>(objects: readonly Item[]): Item[] {
   const distinct = indexBy(objects, 'key')
-  return [...distinct.values()].sort((one, other) => (one.key < other.key ? -1 : 1))
+  return [...distinct.values()].sort(ascending(({ key }) => key))
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Core } from '../../../core/core.ts'
 import type { MemberId } from '../../../util/ids.ts'
+import { descending } from '../../../util/lists.ts'
 import { abandonedMax, bucketHeartbeat, type BucketReport } from '../messages.ts'
 import type { Bucket } from './port.ts'
 import type { BucketProgress } from './progress.ts'
@@ -81,9 +82,7 @@ export class BucketPeers {
   #listVoters(): MemberId[] {
     const { primaryTracker } = this.#core
     const primary = primaryTracker.primary()?.id
-    return primaryTracker
-      .voters()
-      .toSorted((one, other) => Number(other === primary) - Number(one === primary))
+    return primaryTracker.voters().toSorted(descending((one) => Number(one === primary)))
   }
 
   /** Returns the report of a live member that has the same bucket, or null. */

@@ -2,6 +2,7 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
+import { ascending } from '../../../util/lists.ts'
 import { formatName, type History } from '../history/histories.ts'
 import {
   listObjects,
@@ -97,7 +98,7 @@ export function dateHistories(histories: readonly History[], records: readonly F
       return { ...one, ...findSpan(one), isDeleted }
     })
     .filter(({ startMs }) => Number.isFinite(startMs))
-    .sort((one, other) => one.startMs - other.startMs)
+    .sort(ascending(({ startMs }) => startMs))
   const yieldsTo = (deleted: DatedTimeline, other: DatedTimeline): boolean => {
     const isEarlier = deleted.endMs < other.startMs
     if (deleted.origin !== other.origin) return isEarlier || !other.isDeleted

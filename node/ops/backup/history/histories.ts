@@ -8,6 +8,7 @@ import {
   generationsSchema,
   type Generations,
 } from '../../../util/generations.ts'
+import { ascending } from '../../../util/lists.ts'
 import {
   filterObjects,
   listObjects,
@@ -126,7 +127,7 @@ export function hasOwnChanges(history: History, other: Generations): boolean {
 export function listDistinct(histories: readonly History[]): History[] {
   const kept = new Set(histories)
   // Of two with the same changes, the one with the newer carts stays.
-  for (const one of histories.toSorted((left, right) => findBackupTimeMs(left) - findBackupTimeMs(right))) {
+  for (const one of histories.toSorted(ascending(findBackupTimeMs))) {
     const end = findLastChange(one)
     const covers = (other: History): boolean =>
       other !== one && end <= findForkIndex(one.generations, other.generations)

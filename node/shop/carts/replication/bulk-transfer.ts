@@ -3,6 +3,7 @@ import { batches } from '../../../util/batches.ts'
 import { minuteMs } from '../../../util/durations.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
+import { ascending } from '../../../util/lists.ts'
 import { TimeSlice, repeatingTask } from '../../../util/timing.ts'
 import type { CartContext, HandOffCursor } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
@@ -134,9 +135,7 @@ export class BulkTransfer {
     if (ranged.length > 0) return await this.#readRange(ranged)
     if (this.#waitsForSecondVoter()) return null
     const toKey = ({ pass, after }: HandOffCursor): string => `${pass} ${after ?? ''}`
-    const [first] = ready
-      .flatMap(([, { handOff }]) => handOff ?? [])
-      .sort((one, other) => (toKey(one) < toKey(other) ? -1 : 1))
+    const [first] = ready.flatMap(([, { handOff }]) => handOff ?? []).sort(ascending(toKey))
     if (first === undefined) return null
     const alike = ready.filter(
       ([, { handOff }]) => handOff?.from === first.from && handOff.pass === first.pass,

@@ -1,6 +1,7 @@
 import type { Core } from '../../../core/core.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Rpc } from '../../../core/network/messages.ts'
+import { descending } from '../../../util/lists.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
 /** Characters of a response retained for diagnosis. */
@@ -64,7 +65,5 @@ export async function collectReports<Request, Report>(
 export function mergeDeliveries<Attempt extends Delivery>(
   reports: readonly { readonly deliveries: readonly Attempt[] }[],
 ): Attempt[] {
-  return reports
-    .flatMap(({ deliveries }) => deliveries)
-    .toSorted((one, other) => Number(one.at < other.at) - Number(one.at > other.at))
+  return reports.flatMap(({ deliveries }) => deliveries).toSorted(descending(({ at }) => at))
 }

@@ -1,7 +1,7 @@
 /** An order shares its code with those of its exchanges that have none of their own. */
 
 import type { OrderId } from '../../../util/ids.ts'
-import { sumBy } from '../../../util/lists.ts'
+import { ascending, sumBy } from '../../../util/lists.ts'
 import { scale, allocate } from '../../quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '../../quotes/totals.ts'
 import type { OrderRecord } from '../order.ts'
@@ -102,7 +102,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
   let counted = related.filter(({ id }) => id === owner.id || standing.includes(id))
   const losses = related
     .flatMap((one) => listLosses(one, standing.includes(one.id)))
-    .sort((first, second) => Number(first.at > second.at) - Number(first.at < second.at))
+    .sort(ascending(({ at }) => at))
   const gone = { quantity: 0, given: 0 }
   /** The number of units with which nothing is gone. */
   let wholeUnits = 0

@@ -1,4 +1,5 @@
 import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
+import { descending } from '../../../util/lists.ts'
 import type { Totals } from '../../quotes/totals.ts'
 import { listCurrentEntries } from '../ledger/ledger.ts'
 import type { OrderRecord } from '../order.ts'
@@ -64,7 +65,7 @@ function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
         sums.total += total
       }
   }
-  const best = [...sold.values()].sort((one, other) => other.total - one.total).slice(0, bestSellersMax)
+  const best = [...sold.values()].sort(descending(({ total }) => total)).slice(0, bestSellersMax)
   return { best, lookedAt, isComplete: latest.length <= rankedOrdersMax }
 }
 

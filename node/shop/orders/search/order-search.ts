@@ -4,6 +4,7 @@ import type { Contact } from '../../../../crdt/order-details.ts'
 import type { Reader } from '../../../core/state/reports/report.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../../util/email.ts'
 import type { LogIndex } from '../../../util/ids.ts'
+import { descending } from '../../../util/lists.ts'
 import { contactEmail } from '../reads/contact-email.ts'
 import {
   computeEntry,
@@ -114,7 +115,7 @@ export class OrderSearch {
     this.isIndexing = tail.length > tailLengthMax
     this.named = this.isIndexing ? null : findNamed(reader, words, tail)
     this.#reader = reader
-    this.#words = words.toSorted((one, other) => other.text.length - one.text.length)
+    this.#words = words.toSorted(descending(({ text }) => text.length))
   }
 
   /** The longest folded word. It is empty if the text has none. */

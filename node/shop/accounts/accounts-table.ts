@@ -185,7 +185,7 @@ export class AccountTable {
   /** Returns the accounts that a log entry erased: at most one, unless the index is that of a restore. */
   listErasedAt(index: LogIndex): UserId[] {
     const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
-    return this.#connection.all<{ user: UserId }>(sql, index).map(({ user }) => user)
+    return this.#connection.column<UserId>(sql, index)
   }
 
   erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {

@@ -40,7 +40,7 @@ export class AddressTable {
   /** Returns the guests linked to the account, newest first. */
   listGuests(account: UserId, limit: number): UserId[] {
     const sql = 'SELECT guest FROM linked_guests WHERE account = ? ORDER BY guest DESC LIMIT ?'
-    return this.#connection.all<{ guest: UserId }>(sql, account, limit).map(({ guest }) => guest)
+    return this.#connection.column<UserId>(sql, account, limit)
   }
 
   /** Returns the linked guest with the next higher id, the first one for null, or null after the last. */

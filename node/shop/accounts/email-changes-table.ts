@@ -44,7 +44,7 @@ export class EmailChangeTable {
   listPrevious(account: UserId): string[] {
     const sql =
       'SELECT previous FROM email_changes WHERE account = ? AND previous IS NOT NULL ORDER BY number'
-    return this.#connection.all<{ previous: string }>(sql, account).map(({ previous }) => previous)
+    return this.#connection.column<string>(sql, account)
   }
 
   /** Returns the changes of any account away from this address. */

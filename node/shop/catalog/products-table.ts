@@ -168,7 +168,7 @@ export class ProductTable {
   /** Returns the handles that follow `after`, in order. */
   handles(after: string, limit: number): Handle[] {
     const sql = 'SELECT handle FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
-    return this.#connection.all<{ handle: Handle }>(sql, after, limit).map(({ handle }) => handle)
+    return this.#connection.column<Handle>(sql, after, limit)
   }
 
   /**

@@ -65,7 +65,7 @@ export class VariantTable {
    */
   findByFormerSku(sku: Sku, limit: number): VariantId[] {
     const sql = 'SELECT variant FROM former_variants WHERE sku = ? ORDER BY id DESC LIMIT ?'
-    return this.#connection.all<{ variant: VariantId }>(sql, sku, limit).map(({ variant }) => variant)
+    return this.#connection.column<VariantId>(sql, sku, limit)
   }
 
   /**

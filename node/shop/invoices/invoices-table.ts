@@ -122,7 +122,7 @@ export class InvoiceTable {
 
   listHeld(limit: number): OrderId[] {
     const sql = 'SELECT "order" FROM held_invoices WHERE "order" > ? ORDER BY "order" LIMIT ?'
-    return this.#connection.all<{ order: OrderId }>(sql, '', limit).map(({ order }) => order)
+    return this.#connection.column<OrderId>(sql, '', limit)
   }
 
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */

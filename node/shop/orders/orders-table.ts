@@ -311,7 +311,7 @@ export class OrderTable {
     const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email
       CROSS JOIN orders USING (log_index)
       WHERE ${contactEmail} = lower(?) AND ${hasNoAccount} LIMIT ?`
-    return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
+    return this.#connection.column<OrderId>(sql, email, limit)
   }
 
   /** Returns an order that must exist, such as one that another order names. */

@@ -150,14 +150,14 @@ export class PaymentsTable {
   listAwaitingMerchant(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_awaiting_merchant
       WHERE instr(json, '"turn":"merchant"') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
+    return this.#connection.column<OrderId>(sql, limit)
   }
 
   /** Returns the latest orders that have a session in test mode. */
   listInTestMode(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_in_test_mode
       WHERE instr(json, '"isLive":false') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
+    return this.#connection.column<OrderId>(sql, limit)
   }
 
   /** Returns the latest orders that have a refund with this status. */
@@ -166,6 +166,6 @@ export class PaymentsTable {
       status === 'pending'
         ? 'SELECT "order" FROM payment_orders WHERE has_pending_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
         : 'SELECT "order" FROM payment_orders WHERE has_failed_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
-    return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
+    return this.#connection.column<OrderId>(sql, limit)
   }
 }

@@ -153,7 +153,7 @@ export class RemoteImageTable {
   }
 
   #listHandles(sql: string, ...values: number[]): Handle[] {
-    return this.#connection.all<{ handle: Handle }>(sql, ...values).map(({ handle }) => handle)
+    return this.#connection.column<Handle>(sql, ...values)
   }
 
   /**

@@ -121,7 +121,7 @@ export class WithdrawalTable {
   /** Returns a sorted page of the ids of the withdrawals with this address, as an erasure records them. */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
-    return this.#connection.all<{ id: OrderId }>(sql, emailKey, afterId, limit).map(({ id }) => id)
+    return this.#connection.column<OrderId>(sql, emailKey, afterId, limit)
   }
 
   countOpen(max: number): number {

@@ -45,6 +45,6 @@ export class DeadlineTable {
   listDue(nowMs: number, limit: number): OrderId[] {
     const sql =
       'SELECT "order" FROM payment_deadlines WHERE due_ms <= ? AND is_held = 0 ORDER BY due_ms LIMIT ?'
-    return this.#connection.all<{ order: OrderId }>(sql, nowMs, limit).map(({ order }) => order)
+    return this.#connection.column<OrderId>(sql, nowMs, limit)
   }
 }

@@ -28,7 +28,7 @@ export class ReviewTable {
 
   /** Returns the oldest orders that are listed for review. */
   list(limit: number): OrderId[] {
-    return this.#connection.all<{ id: OrderId }>(`SELECT id ${listed}`, limit).map(({ id }) => id)
+    return this.#connection.column<OrderId>(`SELECT id ${listed}`, limit)
   }
 
   count(max: number): number {
@@ -43,7 +43,7 @@ export class ReviewTable {
     const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
       UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment
         WHERE json_extract(json, '$.payment') IN ('refund-due', 'partially-paid', 'repayment-due')`
-    return this.#connection.all<{ id: OrderId }>(sql).map(({ id }) => id)
+    return this.#connection.column<OrderId>(sql)
   }
 
   /** Notes an order that was pending in a restored cart. The lost data may have had its outcome. */

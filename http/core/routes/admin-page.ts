@@ -7,6 +7,7 @@ import { adminCookie } from '../auth/auth.ts'
 import { hasPermission, type Staff, type Permission } from '../auth/roles.ts'
 import type { StaffSession } from '../auth/staff-sessions.ts'
 import type { AppContext } from '../context.ts'
+import { buttonLink } from '../ui/components.ts'
 import { toQueryString } from '../ui/format.ts'
 import { t } from '../ui/i18n/admin.ts'
 import { findLandingPath, adminLayout } from '../ui/layouts/admin-layout.ts'
@@ -133,7 +134,7 @@ function forbiddenView(): View {
   const body = html`<article class="problem">
     <h1>${title}</h1>
     <p>${t('Your role doesn’t allow this. Ask an owner of the shop if you need it.')}</p>
-    <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>
+    <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>
   </article>`
   return { title, body, status: 403 }
 }

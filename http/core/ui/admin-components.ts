@@ -5,6 +5,7 @@ import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../context.ts'
+import { textLink } from './components.ts'
 import { msg, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'
 import type { I18n } from './i18n/messages.ts'
@@ -37,7 +38,7 @@ export function capitalize(text: string): string {
 
 /** Renders the link to the parent page. */
 export function breadcrumb(href: string, label: string): Html {
-  return html`<nav class="breadcrumbs" aria-label="${t('breadcrumb')}"><a href="${href}">${label}</a></nav>`
+  return html`<nav class="breadcrumbs" aria-label="${t('breadcrumb')}">${textLink(href, label)}</nav>`
 }
 
 /** Renders a row of tab links and marks the current tab. */

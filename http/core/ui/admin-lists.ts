@@ -2,7 +2,7 @@
 
 import { html, raw } from 'hono/html'
 import { tabs } from './admin-components.ts'
-import { notice, table, type Cells } from './components.ts'
+import { buttonLink, notice, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { t, tHtml } from './i18n/admin.ts'
@@ -66,13 +66,13 @@ export function pageHead(title: Content, actions: Content = ''): Html {
 
 /** Renders the action that leads to the form for a new record. */
 export function addLink(href: string, label: string): Html {
-  return html`<div class="toolbar needs-write"><a role="button" href="${href}">${label}</a></div>`
+  return html`<div class="toolbar needs-write">${buttonLink(href, label)}</div>`
 }
 
 /** Renders the links to `PATH/export` in each format. */
 export function exportLinks(path: string, filter: Filter): Html {
   const link = (text: string, format: string, decimalMark?: string): Html =>
-    html`<a href="${path}/export${toQueryString({ ...filter, format, decimalMark })}">${text}</a>`
+    textLink(`${path}/export${toQueryString({ ...filter, format, decimalMark })}`, text)
   const links = {
     csv: link('CSV', 'csv'),
     withCommas: link(t('CSV with decimal commas'), 'csv', 'comma'),

@@ -9,9 +9,34 @@ type Content = Html | string | number
 export type Cells = readonly Content[]
 type Values = { readonly [name: string]: string | undefined }
 
-/** Renders a message that is not an error. */
+/** Renders a message that is not an error. Screen readers announce it. */
 export function notice(text: string): Html {
   return html`<p class="notice" role="status">${text}</p>`
+}
+
+/** Renders a message that looks like a `notice`, but that screen readers don't announce. */
+export function quietNotice(text: Content): Html {
+  return html`<p class="notice">${text}</p>`
+}
+
+/** Renders a message about something that needs attention. */
+export function warningNotice(text: Content): Html {
+  return html`<p class="notice warning">${text}</p>`
+}
+
+/** Renders a short label for a status. `style` is a further CSS class, such as `active`. */
+export function badge(label: Content, style = ''): Html {
+  return html`<span class="badge${style && ` ${style}`}">${label}</span>`
+}
+
+/** Renders a link. */
+export function textLink(href: string, label: Content): Html {
+  return html`<a href="${href}">${label}</a>`
+}
+
+/** Renders a link that looks like a button. `style` holds CSS classes, such as `secondary outline`. */
+export function buttonLink(href: string, label: Content, style = ''): Html {
+  return html`<a role="button" ${style && html`class="${style}" `}href="${href}">${label}</a>`
 }
 
 /** Renders an error notice, or nothing for null. */

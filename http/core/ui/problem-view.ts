@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { ErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { problemKinds, toProblem, type Problem } from '../routes/problems.ts'
+import { buttonLink } from './components.ts'
 import { getAdminLanguage, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'
 import { getBuiltInMessages, type I18n, type MessageKey } from './i18n/messages.ts'
@@ -47,7 +48,7 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
     <h1>${title}</h1>
     <p>${i18n.t(`problem.${kind}Text`)}</p>
     ${reference}
-    <p><a href="/" role="button">${i18n.t('problem.back')}</a></p>
+    <p>${buttonLink('/', i18n.t('problem.back'))}</p>
   </article>`
   return { title, body: view, status, headers: { ...headers } }
 }
@@ -66,7 +67,7 @@ export function staffProblemView({ code, status, headers, message, body: { reque
     <h1>${title}</h1>
     <p>${translateMessage(message)}</p>
     ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''} ${reference}
-    <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>
+    <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>
   </article>`
   return { title, body, status, headers: { ...headers } }
 }

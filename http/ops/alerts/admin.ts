@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
-import { alert, descriptionList, itemList } from '../../core/ui/components.ts'
+import { alert, descriptionList, itemList, warningNotice } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import { section, type Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm, type FormPage } from '../../core/ui/forms/form-page.ts'
@@ -29,7 +29,7 @@ function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
       : [tHtml('No alert can be sent until you <a>set up email</a>.', { a: linkTo('/admin/mail') })]),
     ...(recipients.length > 0 ? [] : [t(noRecipient)]),
   ]
-  return html`${warnings.map((warning) => html`<p class="notice warning">${warning}</p>`)}
+  return html`${warnings.map(warningNotice)}
   ${descriptionList({
     [t('Recipients')]: html`<span class="breakable">${recipients.join(', ') || '–'}</span>`,
     [t('Heartbeat')]: heartbeatNodes.length > 0 ? t('on') : t('off'),

@@ -6,7 +6,7 @@ import { parseNodeName, type NodeName } from '../../../node/util/ids.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, pathId } from '../../core/routes/input.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
-import { hidden, narrowView } from '../../core/ui/components.ts'
+import { hidden, narrowView, textLink } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
@@ -74,7 +74,7 @@ function confirmation(
   const content = html`${message}
     <p>${t(effect)}</p>
     ${buttonForm(path, label, '', hidden({ confirm }))}
-    <p><a href="/cluster">${t('Back to cluster')}</a></p>`
+    <p>${textLink('/cluster', t('Back to cluster'))}</p>`
   return { ...narrowView(`${name}?`, content), title: name }
 }
 

@@ -10,7 +10,7 @@ import { check } from '../../core/routes/input.ts'
 import type { Page } from '../../core/routes/page.ts'
 import { capitalize } from '../../core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { alert, itemList } from '../../core/ui/components.ts'
+import { alert, itemList, textLink } from '../../core/ui/components.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
 import { section } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -44,10 +44,7 @@ function invalidHtml({ node }: AppContext, { typed }: ExtensionRecords, toHref: 
   const text = t('Hidden from the shop, because the fields have changed: {count}. Save or delete each one.', {
     count: ids.length,
   })
-  return [
-    alert(text),
-    itemList(ids.slice(0, listPageLength).map((id) => html`<a href="${toHref(id)}">${id}</a>`)),
-  ]
+  return [alert(text), itemList(ids.slice(0, listPageLength).map((id) => textLink(toHref(id), id)))]
 }
 
 /** Returns the list of records at `listPath`, and their form. */
@@ -67,7 +64,7 @@ export function recordsPages(
     const rows = shown.map((one) => {
       const id = one[idField] as string
       const [first, ...others] = columns.map((name) => cellHtml(fields[name]!, one[name]))
-      return [html`<a href="${toHref(id)}">${first || id}</a>`, ...others]
+      return [textLink(toHref(id), first || id), ...others]
     })
     const headings = columns.map((name) => translate(fields[name]!.label, getAdminLanguage()))
     const body = html`${pageHead(t(title), addLink(addPath, t('Add {noun}', { noun: t(noun) })))}

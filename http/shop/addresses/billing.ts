@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { warningNotice } from '../../core/ui/components.ts'
 import {
   checkbox,
   field,
@@ -100,7 +101,5 @@ export function hasBuyerDetails({ vatId, billingAddress }: Contact): boolean {
 
 /** Renders the warning that a VAT ID may have a typing error, if it may. */
 export async function vatIdWarning(i18n: I18n, vatId: string | undefined) {
-  return (await isVatIdSuspect(vatId))
-    ? await html`<p class="notice warning">${i18n.t('billing.vatIdSuspect')}</p>`
-    : ''
+  return (await isVatIdSuspect(vatId)) ? await warningNotice(i18n.t('billing.vatIdSuspect')) : ''
 }

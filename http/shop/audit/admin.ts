@@ -16,7 +16,7 @@ import {
   searchForm,
   searchInput,
 } from '../../core/ui/admin-lists.ts'
-import { itemList, nextPageLink, select } from '../../core/ui/components.ts'
+import { itemList, nextPageLink, select, textLink } from '../../core/ui/components.ts'
 import { type Choice, disclosure } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -57,7 +57,7 @@ function changesHtml(shop: AppContext, changes: readonly FieldChange[]): Html | 
 }
 
 function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string {
-  if (action.startsWith('order.')) return html`<a href="${orderHref(subjectId as OrderId)}">${subject}</a>`
+  if (action.startsWith('order.')) return textLink(orderHref(subjectId as OrderId), subject)
   if (/^(export|setting|customer)\./.test(action) && Object.hasOwn(subjects, subject))
     return `› ${label(subjects, subject)}`
   return action.startsWith('product.') && subject !== '' ? productLink(subject as Handle) : subject

@@ -12,7 +12,7 @@ import { check } from '../../core/routes/input.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { describeError } from '../../core/ui/admin-components.ts'
 import { selectedIds } from '../../core/ui/admin-lists.ts'
-import { alert, hidden, select, itemList } from '../../core/ui/components.ts'
+import { alert, hidden, select, itemList, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
@@ -254,7 +254,7 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
   const listHref = `/admin/products${toQueryString(readFilter(form))}`
-  const back = html`<p><a href="${listHref}">${t('Back to products')}</a></p>`
+  const back = html`<p>${textLink(listHref, t('Back to products'))}</p>`
   try {
     const { body, label, scope, isPreview, key } = parseBulkForm(shop, form)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })

@@ -1,6 +1,6 @@
-import { html } from 'hono/html'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
@@ -21,5 +21,5 @@ export function variantPath({ handle, variants }: Product, { id }: Variant): str
 
 /** Renders a link to a product's admin page. */
 export function productLink(handle: string, text = handle): Html {
-  return html`<a href="${productHref(handle)}">${text}</a>`
+  return textLink(productHref(handle), text)
 }

@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { html } from 'hono/html'
 import { z } from 'zod'
 import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
 import { orderLinesMax, quantityMax } from '../../../node/shop/carts/cart.ts'
@@ -16,6 +15,7 @@ import { check, parseJson } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { hasErrors } from '../../core/ui/forms/fields.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '../../core/ui/problem-view.ts'
@@ -114,7 +114,7 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const name =
     earlier?.status === 'refused' ? 'checkout.review' : (checkoutErrors[error.code] ?? 'checkout.later')
   const message = shop.i18n.write(name, {
-    link: html`<a href="${href}">${shop.i18n.t('checkout.orderedLink')}</a>`,
+    link: textLink(href, shop.i18n.t('checkout.orderedLink')),
     total: formatTotal(priced),
     reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
   })

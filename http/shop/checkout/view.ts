@@ -10,7 +10,7 @@ import { isGuest } from '../../../node/util/ids.ts'
 import { indexBy } from '../../../node/util/lists.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
-import { alert, hidden } from '../../core/ui/components.ts'
+import { alert, buttonLink, hidden, textLink } from '../../core/ui/components.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { checkbox, field, type Errors, type FormState } from '../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -107,7 +107,7 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
     <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
     ${i18n.t('checkout.save')}
   </label>`
-  const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
+  const loginLink = textLink('/login?next=/checkout', i18n.t('checkout.logOnLink'))
   const options = toAddressOptions(checkout)
   const showFields = updateButton(i18n.t('address.showFields'), 'destination')
   const afterCountry = options.countries?.length === 1 ? '' : showFields
@@ -147,7 +147,7 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
   const known = short.flatMap(({ variant, available }) => (available === null ? [] : [[variant, available]]))
   const action =
     known.length === 0
-      ? html`<a href="/cart">${i18n.t('checkout.changeCart')}</a>`
+      ? textLink('/cart', i18n.t('checkout.changeCart'))
       : html`<button id="adjust" name="adjust" value="${JSON.stringify(known)}">
           ${i18n.t('checkout.adjust')}
         </button>`
@@ -246,7 +246,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     <aside class="summary panel" id="summary" aria-label="${i18n.t('checkout.summary')}">
       <div class="summary-head row spread">
         <h2>${i18n.t('checkout.summary')}</h2>
-        <a href="/cart">${i18n.t('checkout.changeCart')}</a>
+        ${textLink('/cart', i18n.t('checkout.changeCart'))}
       </div>
       ${summaryLines(checkout)} ${totals}
       <p id="update-failed" class="error" role="alert" data-text="${i18n.t('checkout.updateFailed')}"></p>
@@ -267,7 +267,7 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const { message = null, errors = {}, attemptedHash } = feedback
   const count = Object.keys(errors).length
   const notice = count > 0 ? i18n.t('checkout.wrong', { count }) : message
-  const nothing = html`<p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
+  const nothing = html`<p>${buttonLink('/', i18n.t('cart.look'))}</p>`
   const body = html`<h1>${title}</h1>
     ${alert(notice === null ? null : html`<p>${notice}</p>`)}
     ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, feedback)}`

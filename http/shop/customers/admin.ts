@@ -13,7 +13,7 @@ import { checkQuery } from '../../core/routes/input.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
 import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
-import { factList, hidden, nextPageLink } from '../../core/ui/components.ts'
+import { buttonLink, factList, hidden, nextPageLink, textLink } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
@@ -49,8 +49,9 @@ function customerCells(shop: AppContext, customer: Customer): (Html | string)[] 
   const { id, name, email, addresses, lastOrder, paid } = customer
   const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
   return [
-    html`<a href="${customerHref(id)}">${name ?? formatEmail(email)}</a
-      ><small>${[name && formatEmail(email), place].filter(Boolean).join(' · ')}</small>`,
+    html`${textLink(customerHref(id), name ?? formatEmail(email))}<small
+        >${[name && formatEmail(email), place].filter(Boolean).join(' · ')}</small
+      >`,
     html`${formatCount(customer)}<small>${lastOrder && relativeTime(shop, lastOrder.at)}</small>`,
     formatMoney(shop, paid),
   ]
@@ -117,7 +118,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
     statusBadge(shop, order),
     formatMoney(shop, getCurrent(order).total),
   ])
-  const create = html`<a role="button" href="/admin/orders/new?from=${id}">${t('Create order')}</a>`
+  const create = buttonLink(`/admin/orders/new?from=${id}`, t('Create order'))
   const erase = buttonForm(
     '/admin/erasures/preview',
     t('Erase data…'),

@@ -18,7 +18,7 @@ import { bestEffort, hasAccount, readForm, seeOther, visitors } from '../../core
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView } from '../../core/ui/components.ts'
+import { hidden, narrowView, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -78,7 +78,7 @@ export const verificationRoutes = [
     const { i18n } = shop
     const { id, token = '' } = readLink({ shop, context }) ?? {}
     const next = `${path}${toQueryString({ link: id })}`
-    const link = html`<a href="/login${toQueryString({ next })}">${i18n.t('orders.logOnLink')}</a>`
+    const link = textLink(`/login${toQueryString({ next })}`, i18n.t('orders.logOnLink'))
     if (!hasAccount(session))
       return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)
     if (readToken(shop, session.claims.user, token) === null)

@@ -9,7 +9,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '../../core/ui/admin-lists.ts'
-import { notice } from '../../core/ui/components.ts'
+import { notice, textLink } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
@@ -127,7 +127,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
     : t('in the last {count, plural, one {# order} other {# orders}}', { count: lookedAt })
   const rows = best.map(({ variant, sku, title, quantity, total }) => {
     const handle = shop.node.catalog.variant(variant)?.handle
-    const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
+    const name = handle === undefined ? title : textLink(productHref(handle), title)
     return [html`${name}<small>${sku}</small>`, quantity, formatMoney(shop, total)]
   })
   return html`<section class="box">

@@ -8,6 +8,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { indexingNotice, listTable } from '../../core/ui/admin-lists.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -48,7 +49,7 @@ export function resultsSection(
   return html`<section class="box">
     <h2>${title}</h2>
     ${listTable('list brief amounts', [], rows, empty)}
-    ${link === null ? '' : html`<p><a href="${href}">${link}</a></p>`}
+    ${link === null ? '' : html`<p>${textLink(href, link)}</p>`}
   </section>`
 }
 
@@ -69,7 +70,7 @@ async function productsSection({ shop }: AdminVisit, q: string): Promise<Html> {
     return html`<section class="box">
       <h2>${t('Products')}</h2>
       <p class="empty-state">
-        ${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a>
+        ${t('The search index is being built.')} ${textLink(href, t('Wait for the results'))}
       </p>
     </section>`
   const { items, next } = search.products(toProductQuery({ q, limit: resultsShownMax }, undefined))

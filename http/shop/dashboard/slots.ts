@@ -1,6 +1,7 @@
 /** What other features can add to the dashboard and to the admin's search. */
 
 import { html } from 'hono/html'
+import { textLink } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { defineAdminSlot } from '../../core/ui/html-slots.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -19,5 +20,5 @@ export const searchResults = defineAdminSlot<string>()
 
 /** Renders a problem as a link to its page, followed by `rest`. */
 export function problemItem(href: string, text: string, ...rest: Content[]): Html {
-  return html`<li><a href="${href}">${text}</a>${rest}</li>`
+  return html`<li>${textLink(href, text)}${rest}</li>`
 }

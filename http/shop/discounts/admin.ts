@@ -17,7 +17,7 @@ import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
 import { capitalize } from '../../core/ui/admin-components.ts'
 import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
-import { nextPageLink } from '../../core/ui/components.ts'
+import { badge, nextPageLink, textLink } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { checkbox, fieldGroup, listChecked, pair, section, toChecked } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -44,7 +44,7 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
 /** Renders a discount's current status. */
 function statusBadge({ now }: AppContext, discount: Discount): Html {
   const [style, label] = badges[getDiscountStatus(discount, new Date(now()).toISOString())]
-  return html`<span class="badge ${style}">${t(label)}</span>`
+  return badge(t(label), style)
 }
 
 function describeValue(shop: AppContext, { value }: Discount): string {
@@ -87,7 +87,7 @@ function describeConditions(shop: AppContext, discount: Discount): string {
 function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
   const { code, uses, usesMax } = discount
   return [
-    html`<a href="${path}/${encodeURIComponent(code)}">${code}</a>`,
+    textLink(`${path}/${encodeURIComponent(code)}`, code),
     html`${describeValue(shop, discount)}<small>${describeConditions(shop, discount)}</small>`,
     statusBadge(shop, discount),
     usesMax === null ? String(uses) : t('{count} of {total}', { count: uses, total: usesMax }),

@@ -10,7 +10,7 @@ import { createGuestId } from '../../../node/util/ids.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { narrowView } from '../../core/ui/components.ts'
+import { buttonLink, narrowView } from '../../core/ui/components.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import { discountRefusalText, limitGuesses } from '../quotes/codes.ts'
 import { pathCode } from './actions.ts'
@@ -72,7 +72,7 @@ function codeView(
   const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, node.catalog.currency().code)
   const text = isFinalRefusal(refusal) ? reason : i18n.t('discount.kept', { code, reason })
   const content = html`<p class="breakable">${text}</p>
-    <p><a role="button" href="${next}">${i18n.t('cart.look')}</a></p>`
+    <p>${buttonLink(next, i18n.t('cart.look'))}</p>`
   return narrowView(i18n.t('discount.code'), content)
 }
 

@@ -5,6 +5,7 @@ import type { Delivery, ReaderState } from '../../../node/shop/events/delivery/d
 import type { AppContext } from '../../core/context.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable } from '../../core/ui/admin-lists.ts'
+import { badge, textLink } from '../../core/ui/components.ts'
 import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
@@ -21,13 +22,13 @@ const pendingTexts = {
 
 /** Renders a reader's health and backlog. `noun` is what it delivers. */
 export function readerStateHtml(shop: AppContext, state: ReaderState | null, noun: 'email' | 'event'): Html {
-  if (state === null) return html`<span class="badge">${t('unknown')}</span>`
+  if (state === null) return badge(t('unknown'))
   const { waiting, hasMore, oldestAt, failingSince } = state
   const pending = t(pendingTexts[noun][hasMore ? 'atLeast' : 'exact'], { count: waiting })
-  const healthyBadge = html`<span class="badge active">${t('healthy')}</span>`
+  const healthyBadge = badge(t('healthy'), 'active')
   if (failingSince !== null)
-    return html`<span class="badge dead">${t('failing')}</span>
-      ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
+    return html`${badge(t('failing'), 'dead')}
+    ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
   if (waiting === 0 && !hasMore) return healthyBadge
   const oldest =
     oldestAt === null ? '' : html`, ${tHtml('oldest: {time}', { time: relativeTime(shop, oldestAt) })}`
@@ -36,7 +37,7 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
 
 function responseCell({ status, answer, durationMs, node }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
-  return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? t('no response')}</span>
+  return html`${badge(status ?? t('no response'), isSuccess ? 'active' : 'dead')}
     <small class="nowrap">${t('after {durationMs, number} ms, at {node}', { durationMs, node })}</small>
     <span class="answer muted breakable">${answer}</span>`
 }
@@ -45,9 +46,7 @@ function eventCell({ event, type, subject }: Delivery): Html {
   if (event === null) return html`${t('test event')}`
   const isOrder = type.startsWith('order.')
   return html`${type}
-    <small class="nowrap"
-      >${isOrder ? html`<a href="/admin/orders/${subject}">${t('order')}</a>` : subject}</small
-    >`
+    <small class="nowrap">${isOrder ? textLink(`/admin/orders/${subject}`, t('order')) : subject}</small>`
 }
 
 /** Renders delivery attempts. `action` renders the last cell of an attempt that is not a test. */

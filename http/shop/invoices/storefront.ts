@@ -10,7 +10,7 @@ import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors, type PageResult, type Visit } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { notice } from '../../core/ui/components.ts'
+import { buttonLink, notice, textLink } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { shopperOrderDocuments } from '../orders/slots.ts'
@@ -66,7 +66,7 @@ export const orderInvoices = shopperOrderDocuments.fill({
     const { found, wantsConfirmation } = shown
     if (wantsConfirmation && found.order.status === 'placed') return ''
     const open = (invoice: string, label: string): Html =>
-      html`<a href="${orderPath(shown, `/invoices/${invoice}`)}">${label}</a>`
+      textLink(orderPath(shown, `/invoices/${invoice}`), label)
     return [invoiceListHtml(shop, found, await loadInvoiceHeads(shop, found), { open })]
   },
 })
@@ -103,9 +103,7 @@ export const invoicePages = [
     const { i18n } = shop
     const back = i18n.t('order.titleNumber', { number: invoice.orderNumber })
     const controls = html`<a href="${orderPath(access)}">← ${back}</a>
-      <a role="button" href="${orderPath(access, `/invoices/${invoice.number}/pdf`)}"
-        >${i18n.t('order.download')}</a
-      >`
+      ${buttonLink(orderPath(access, `/invoices/${invoice.number}/pdf`), i18n.t('order.download'))}`
     return withoutReferrer(access, invoiceView(shop, invoice, controls))
   }),
   documentPage('/pdf', (visit, invoice) => downloadPdf(visit, invoice, 'shopper')),

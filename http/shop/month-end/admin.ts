@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { emptyState, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden, itemList, select } from '../../core/ui/components.ts'
+import { hidden, itemList, select, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
@@ -27,8 +27,7 @@ const quickDocumentsMax = 2_000
 const formatPeriod = ({ month, year }: MonthEnd): string => year ?? formatMonth(month)
 const toPeriodQuery = ({ month, year }: MonthEnd): Record<string, string> =>
   year === undefined ? { month } : { year }
-const yearLink = (year: number | string, text: string): Html =>
-  html`<a href="${path}?year=${year}">${text}</a>`
+const yearLink = (year: number | string, text: string): Html => textLink(`${path}?year=${year}`, text)
 
 function yearLinks(year: number): Html {
   return html`<p>${yearLink(year - 1, t('Previous year'))} · ${yearLink(year + 1, t('Next year'))}</p>`
@@ -55,7 +54,7 @@ function monthForm(month: string, currentMonth: string): Html {
     .toReversed()
     .map((one) => [one, formatMonth(one)] as const)
   const link = (count: number, text: string): Html =>
-    html`<a href="${path}?month=${addMonths(month, count)}">${text}</a>`
+    textLink(`${path}?month=${addMonths(month, count)}`, text)
   return html`<form
     class="filters month-choice"
     method="get"
@@ -75,7 +74,7 @@ function monthForm(month: string, currentMonth: string): Html {
 function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   const { uninvoiced, awaitingTrustedDate, withheldAfterRestore } = balances
   const links = uninvoiced.first.map(
-    ({ id, number }, index) => html`${index === 0 ? '' : ', '}<a href="${orderHref(id)}">${number}</a>`,
+    ({ id, number }, index) => html`${index === 0 ? '' : ', '}${textLink(orderHref(id), number)}`,
   )
   const more = uninvoiced.orders - links.length
   const hasSeller = shop.node.quotes.settings().value.seller !== null
@@ -190,7 +189,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
   const figure = (name: string, { orders, amount }: Balances['unpaid'], filter?: string): Html => {
     const count = t('{count, plural, one {# order} other {# orders}}', { count: orders })
     // The list of orders shows them as they are now.
-    const link = isNow && filter !== undefined ? html`<a href="/admin/orders?${filter}">${count}</a>` : count
+    const link = isNow && filter !== undefined ? textLink(`/admin/orders?${filter}`, count) : count
     return figureHtml(name, formatMoney(shop, amount), orders === 0 ? t('No orders') : link)
   }
   const day = new Date(asOf).toLocaleDateString(getAdminLanguage(), { dateStyle: 'long', timeZone: 'UTC' })

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { MonthAmounts, MonthSummary } from '../../../node/shop/invoices/month.ts'
 import type { AppContext } from '../../core/context.ts'
-import type { Cells } from '../../core/ui/components.ts'
+import { textLink, type Cells } from '../../core/ui/components.ts'
 import { formatDecimal, formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -129,6 +129,6 @@ export function monthsTable(shop: AppContext, { months }: MonthSummary): Html {
   const { titles, toCells } = listColumns(shop, hasReissues)
   const body = months
     .toReversed()
-    .map((row) => [html`<a href="?month=${row.month}">${formatMonth(row.month)}</a>`, ...toCells(row)])
+    .map((row) => [textLink(`?month=${row.month}`, formatMonth(row.month)), ...toCells(row)])
   return sumsTable(t('Sums by month'), [t('Month'), ...titles], body)
 }

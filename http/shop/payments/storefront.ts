@@ -6,6 +6,7 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { buttonLink, quietNotice, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
@@ -35,17 +36,17 @@ async function forwardView(shop: AppContext, access: OrderAccess, gateway?: stri
   try {
     const url = await startPayment(shop, order, gateway, access.link?.sharesAddress ?? true)
     const content = html`<p>${i18n.t('pay.onward')}</p>
-      <p><a role="button" class="pay" href="${url}">${i18n.t('pay.now')}</a></p>`
+      <p>${buttonLink(url, i18n.t('pay.now'), 'pay')}</p>`
     return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
   } catch (error) {
     if (!isSoukError(error)) throw error
     if (error.code === 'forbidden')
-      return { title, body: page(html`<p class="notice">${i18n.t('pay.instructionsPrivate')}</p>`) }
+      return { title, body: page(quietNotice(i18n.t('pay.instructionsPrivate'))) }
     shop.logger.warn({ order: order.id, code: error.code }, 'failed to start an online payment')
     const reason = error.data['failure'] === 'amount' ? 'pay.amountRefused' : 'pay.unavailable'
     const content = html`<p class="notice" role="alert">${i18n.t(reason)}</p>
       ${paymentNotice(shop, order)}
-      <p><a href="${orderPath(access)}">${i18n.t('checkout.orderedLink')}</a></p>`
+      <p>${textLink(orderPath(access), i18n.t('checkout.orderedLink'))}</p>`
     return withProblemStatus({ title, body: page(content) }, error)
   }
 }

@@ -6,6 +6,7 @@ import { otherCountries, type Destination } from '../../../node/shop/quotes/plac
 import { findOtherMemberState, findTax, listCountryRates } from '../../../node/shop/quotes/tax.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
 import type { AppContext } from '../../core/context.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { listRegions } from '../addresses/regions.ts'
@@ -144,6 +145,6 @@ export function taxGapsNotice(shop: AppContext): Html | '' {
   const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''
   return html`<p class="notice warning">
-    ${t('Orders may get the wrong tax.')} ${text} <a href="/admin/tax">${t('Set tax rates')}</a>
+    ${t('Orders may get the wrong tax.')} ${text} ${textLink('/admin/tax', t('Set tax rates'))}
   </p>`
 }

@@ -8,7 +8,7 @@ import { type AdminVisit, adminPage, nonEmptyQuery } from '../../core/routes/adm
 import { checkQuery } from '../../core/routes/input.ts'
 import { tabs } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
-import { nextPageLink, notice } from '../../core/ui/components.ts'
+import { buttonLink, nextPageLink, notice } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -23,9 +23,9 @@ const brokenPath = `${listPath}/broken-links`
 
 function head(current: string): Html {
   const actions = html`<div class="toolbar">
-    <a role="button" class="secondary outline" href="${listPath}/export">${t('Export redirects')}</a>
-    <a role="button" class="secondary outline needs-write" href="/admin/import">${t('Import redirects')}</a>
-    <a role="button" class="needs-write" href="${listPath}/new">${t('Create redirect')}</a>
+    ${buttonLink(`${listPath}/export`, t('Export redirects'), 'secondary outline')}
+    ${buttonLink('/admin/import', t('Import redirects'), 'secondary outline needs-write')}
+    ${buttonLink(`${listPath}/new`, t('Create redirect'), 'needs-write')}
   </div>`
   const links = [
     { href: listPath, text: t('Redirects') },

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { hasErrorCode } from '../../../node/util/errors.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { admit } from '../../core/server/rate-limits/metering.ts'
-import { itemList } from '../../core/ui/components.ts'
+import { itemList, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { missingPages } from '../../core/ui/layouts/slots.ts'
 import { listShownProducts } from '../catalog/actions.ts'
@@ -34,7 +34,7 @@ export const similarProducts = missingPages.fill({
       return await html`<section>
         <h2>${shop.i18n.t('suggestions.title')}</h2>
         ${itemList(cards, 'product-grid plain-list')}
-        ${found.total > cards.length ? html`<a href="/products${toQueryString({ q })}">${all}</a>` : ''}
+        ${found.total > cards.length ? textLink(`/products${toQueryString({ q })}`, all) : ''}
       </section>`
     } catch (error) {
       // A client that may not search now still gets its 404.

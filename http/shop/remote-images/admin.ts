@@ -7,7 +7,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readQuery } from '../../core/routes/input.ts'
 import { seeOther, type PageResult } from '../../core/routes/page.ts'
 import { pageHead } from '../../core/ui/admin-lists.ts'
-import { table } from '../../core/ui/components.ts'
+import { badge, table, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
@@ -24,7 +24,7 @@ const progressPath = `${path}/progress`
 const loadsProgress = html`hx-get="${progressPath}" hx-target="this" hx-swap="outerHTML"`
 
 function pageLink(): Html {
-  return html`<a href="${path}">${t('Images from other hosts')}</a>`
+  return textLink(path, t('Images from other hosts'))
 }
 
 /** Renders a link to the Images page, which htmx replaces with the progress of copying. */
@@ -34,7 +34,7 @@ export function imageCopyProgress(): Html {
 
 /** Renders the link that stands in for polling in a browser without JavaScript. */
 export function refreshLink(href: string): Html {
-  const link = html`<a href="${href}">${t('Refresh')}</a>`
+  const link = textLink(href, t('Refresh'))
   return html`<noscript><p>${link}</p></noscript>`
 }
 
@@ -79,10 +79,8 @@ function progressLine(status: CopyStatus): Html {
 
 function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
   const links = products.map((handle, index) => html`${index === 0 ? '' : ', '}${productLink(handle)}`)
-  const badge = willRetry
-    ? html`<span class="badge">${t('retrying')}</span>`
-    : html`<span class="badge dead">${t('failed')}</span>`
-  return [html`${links} <small>${url}</small>`, html`${badge} ${translateMessage(reason)}`]
+  const statusBadge = willRetry ? badge(t('retrying')) : badge(t('failed'), 'dead')
+  return [html`${links} <small>${url}</small>`, html`${statusBadge} ${translateMessage(reason)}`]
 }
 
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {

@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { itemList, notice } from '../../core/ui/components.ts'
+import { badge, itemList, notice, quietNotice, textLink } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { pair, section } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -62,12 +62,10 @@ function listView(visit: AdminVisit): View {
   const { shop } = visit
   const { snippets } = read(visit)
   const rows = snippets.map((snippet) => [
-    html`<a href="${path}/${toKey(snippet)}">${snippet.name}</a>`,
+    textLink(`${path}/${toKey(snippet)}`, snippet.name),
     t(placementLabels[snippet.placement]),
     t(purposeLabels[snippet.purpose]),
-    snippet.isEnabled
-      ? html`<span class="badge active">${t('Active')}</span>`
-      : html`<span class="badge">${t('Disabled')}</span>`,
+    snippet.isEnabled ? badge(t('Active'), 'active') : badge(t('Disabled')),
   ])
   const lacksPolicy =
     listConsentPurposes(shop).length > 0 && shop.node.content.findLegalPage('privacy') === null
@@ -75,7 +73,7 @@ function listView(visit: AdminVisit): View {
     'The consent banner should link to your privacy policy. Choose its page under <a>Legal</a>.',
     { a: linkTo('/admin/legal') },
   )
-  const policyNotice = html`<p class="notice">${policyHint}</p>`
+  const policyNotice = quietNotice(policyHint)
   const { protocol, hostname } = new URL(shop.shopUrl)
   const isSecure = protocol === 'https:' || ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
   const httpsNotice = isSecure ? '' : notice(t('Snippets run only when shoppers open your shop over HTTPS.'))

@@ -8,6 +8,7 @@ import type { AppContext, SharedContext } from '../../core/context.ts'
 import { sharedPage, toHtmlRepresentation } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
+import { textLink } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts, ViewParts } from '../../core/ui/layouts/parts.ts'
 import { contentPageHref } from '../content/storefront.ts'
@@ -76,7 +77,7 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
   return html`<section class="consent-banner no-print" aria-labelledby="consent-title" tabindex="-1" hidden>
     <div>
       <h2 id="consent-title">${i18n.t('consent.title')}</h2>
-      <p>${i18n.t(text)} ${page && html`<a href="${contentPageHref(page)}">${page.title}</a>`}</p>
+      <p>${i18n.t(text)} ${page && textLink(contentPageHref(page), page.title)}</p>
       ${asked.length > 1 ? choices : ''}
     </div>
     <div class="consent-actions">

@@ -12,7 +12,7 @@ import {
 } from '../../../node/shop/staff-orders/problems.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { hidden, notice } from '../../core/ui/components.ts'
+import { buttonLink, hidden, notice, quietNotice } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { field, type Choice } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
@@ -26,7 +26,7 @@ import type { AdminOrder } from '../orders/slots.ts'
 import { listOfferedMethods } from './actions.ts'
 
 function link(href: string, label: string): Html {
-  return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
+  return buttonLink(href, label, 'secondary outline')
 }
 
 /**
@@ -91,7 +91,6 @@ export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Ht
 /** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
 export function staffOrderNotices({ context }: AdminVisit, { order: shown }: AdminOrder): (Html | '')[] {
   const { exchangeFor } = shown
-  const say = (text: Html): Html => html`<p class="notice">${text}</p>`
   const toValues = ({ order, number }: NonNullable<typeof exchangeFor>) => ({
     number,
     a: linkTo(orderHref(order)),
@@ -100,7 +99,7 @@ export function staffOrderNotices({ context }: AdminVisit, { order: shown }: Adm
   return [
     context.req.query('done') === 'payment-requested' ? notice(t('The email is on its way.')) : '',
     exchangeFor
-      ? say(
+      ? quietNotice(
           tHtml(
             'This order replaces items of <a>{number}</a>. If money is left over, you refund it there.',
             toValues(exchangeFor),
@@ -108,7 +107,7 @@ export function staffOrderNotices({ context }: AdminVisit, { order: shown }: Adm
         )
       : '',
     ...exchanges.map((values) =>
-      say(tHtml('Items of this order were exchanged for <a>{number}</a>.', values)),
+      quietNotice(tHtml('Items of this order were exchanged for <a>{number}</a>.', values)),
     ),
   ]
 }

@@ -9,8 +9,9 @@ import { seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable } from '../../core/ui/admin-lists.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
-import type { Content } from '../../core/ui/forms/fields.ts'
+import { section, type Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -80,7 +81,7 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
     .list()
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
     .map((key) => [
-      html`<a href="${keyHref(key)}">${key.name}</a>${creatorHtml(shop, key)}`,
+      html`${textLink(keyHref(key), key.name)}${creatorHtml(shop, key)}`,
       nameRole(key.role),
       lastUseText(shop, key),
       expiryText(shop, key),
@@ -90,10 +91,7 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
     ${message}
     <div class="columns">
       <section>${listTable('list', heads, rows, t('No API keys yet.'))}</section>
-      <section class="box">
-        <h2>${t('New key')}</h2>
-        ${form}
-      </section>
+      ${section(t('New key'), form)}
     </div>`
 }
 

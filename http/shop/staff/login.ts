@@ -9,7 +9,7 @@ import { requireCurrent, type StaffSession } from '../../core/auth/staff-session
 import type { AppRequest } from '../../core/context.ts'
 import { readForm, seeOther, movedPage } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { alert, hidden, narrowView } from '../../core/ui/components.ts'
+import { alert, hidden, narrowView, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Content, FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
@@ -136,8 +136,8 @@ const passwordForm = actionForm({
     const body = html`${message} ${buttonForm(`${path}/password`, t('Log in'), '', Object.values(fields))}
       ${passkeyForm(request, `${path}/passkey`, toRequestOptions(request, null), passkey)}
       <p class="row spread">
-        <a href="/admin/forgot">${t('Forgot your password?')}</a>
-        <a href="${otherFormHref('token', typed)}">${t('Use the admin token or an API key')}</a>
+        ${textLink('/admin/forgot', t('Forgot your password?'))}
+        ${textLink(otherFormHref('token', typed), t('Use the admin token or an API key'))}
       </p>`
     return { ...narrowView(t('Log in to admin'), body), scripts: [passkeyScript] }
   },
@@ -156,7 +156,7 @@ function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): V
       <small>${t('Optional, for the admin token. It appears in the change history.')}</small>
     </label>`
   const other = html`<p>
-    <a href="${otherFormHref('password', typed)}">${t('Log in with your email address')}</a>
+    ${textLink(otherFormHref('password', typed), t('Log in with your email address'))}
   </p>`
   const body = html`${message} ${buttonForm(path, t('Log in'), '', fields)}
   ${shop.people.list().length > 0 ? other : ''}`

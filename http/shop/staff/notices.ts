@@ -1,6 +1,6 @@
-import { html } from 'hono/html'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { warningNotice } from '../../core/ui/components.ts'
 import { linkTo, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { isOrphaned } from './actions.ts'
@@ -29,5 +29,5 @@ export function staffNotices({ shop, staff }: AdminVisit): Html[] {
         { count: orphans.length, a: linkTo('/admin/keys') },
       ),
   ]
-  return texts.filter((text) => text !== false).map((text) => html`<p class="notice warning">${text}</p>`)
+  return texts.filter((text) => text !== false).map(warningNotice)
 }

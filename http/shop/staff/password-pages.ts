@@ -8,7 +8,7 @@ import type { AppRequest } from '../../core/context.ts'
 import { readLink } from '../../core/routes/link-tokens.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { narrowView } from '../../core/ui/components.ts'
+import { narrowView, textLink } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
@@ -28,7 +28,7 @@ function otherWaysHtml(): Html {
     'An owner can give you a new link. If you are the only owner, log in with the admin token and reset your login under Staff.',
   )
   return html`<p>${advice}</p>
-    <p><a href="/admin/login">${t('Back to login')}</a></p>`
+    <p>${textLink('/admin/login', t('Back to login'))}</p>`
 }
 
 const forgotForm = actionForm({

@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page, type PageResult } from '../../core/routes/page.ts'
 import { breadcrumb } from '../../core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { alert, hidden } from '../../core/ui/components.ts'
+import { alert, badge, hidden, textLink } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { checkbox, section, type Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
@@ -38,7 +38,7 @@ function describeLogin(
 ): Html | string {
   if (passwordHash !== null) return passkeys.length > 0 ? t('Passkey') : t('Password only')
   const isOpen = invitation !== null && invitation.expiresAt > people.now()
-  return html`<span class="badge">${isOpen ? t('Invited') : t('Invitation expired')}</span>`
+  return badge(isOpen ? t('Invited') : t('Invitation expired'))
 }
 
 function listView(visit: AdminVisit, message: Content): View {
@@ -63,10 +63,7 @@ function listView(visit: AdminVisit, message: Content): View {
       ? t('Passkeys are required. Staff without one can do nothing until they add one.')
       : t('Passkeys are optional. If you require them, staff without one can do nothing until they add one.'),
   )
-  const sessions = section(
-    t('Sessions'),
-    html`<p><a href="${sessionsPath}">${t('See who is logged in')}</a></p>`,
-  )
+  const sessions = section(t('Sessions'), html`<p>${textLink(sessionsPath, t('See who is logged in'))}</p>`)
   const review = section(
     t('Confirm the staff list'),
     buttonForm(`${path}/review`, t('This list is correct')),

@@ -11,7 +11,7 @@ import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { markSensitive } from '../../core/routes/sensitive.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden } from '../../core/ui/components.ts'
+import { hidden, warningNotice } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
@@ -85,9 +85,7 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
     fields.current,
     fields.password,
   ])
-  const enroll = html`<p class="notice warning">
-    ${t('This shop requires a passkey. Add one to continue.')}
-  </p>`
+  const enroll = warningNotice(t('This shop requires a passkey. Add one to continue.'))
   const passkeys = section(
     t('Passkeys'),
     passkeysHtml(visit, fields.passkeyName),

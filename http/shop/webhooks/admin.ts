@@ -11,7 +11,7 @@ import { readForm, seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, capitalize } from '../../core/ui/admin-components.ts'
 import { pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden, table } from '../../core/ui/components.ts'
+import { badge, hidden, table, textLink } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import {
   type FormState,
@@ -64,14 +64,14 @@ function eventsHtml(shop: AppContext, form: FormState, name: string): Html {
 
 function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
   if (disabled !== null)
-    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">${t('disabled')}</span>
-      ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
+    return html`${badge(t('disabled'), disabled.why === null ? '' : 'dead')}
+    ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
   return readerStateHtml(shop, state, 'event')
 }
 
 function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html, message: Content): Html {
   const rows = webhooks.map((webhook) => [
-    html`<a href="${webhookHref(webhook.name)}">${webhook.name}</a>`,
+    textLink(webhookHref(webhook.name), webhook.name),
     html`<span class="receiver breakable">${webhook.url}</span>`,
     stateHtml(shop, webhook),
   ])
@@ -79,10 +79,7 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
     'Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.',
   )
   return html`<h1>${t('Webhooks')}</h1>
-    <p>
-      ${intro}
-      <a href="/docs">${t('API reference')}</a>
-    </p>
+    <p>${intro} ${textLink('/docs', t('API reference'))}</p>
     ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
     <details class="box" ${rows.length === 0 || message !== '' ? 'open' : ''}>
       <summary>${t('New webhook')}</summary>

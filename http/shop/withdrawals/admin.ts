@@ -14,7 +14,16 @@ import { check, checkQuery } from '../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '../../core/routes/page.ts'
 import { breadcrumb, relativeTime, tabs } from '../../core/ui/admin-components.ts'
 import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table, definitions } from '../../core/ui/components.ts'
+import {
+  badge,
+  hidden,
+  nextPageLink,
+  quietNotice,
+  table,
+  definitions,
+  textLink,
+  warningNotice,
+} from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
@@ -35,12 +44,9 @@ const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
-  const status =
-    resolvedAt === null
-      ? html`<span class="badge placed">${t('withdrawal|Open')}</span>`
-      : html`<span class="badge">${t('Resolved')}</span>`
-  return html`${status} ${order === null ? html`<span class="badge pending">${t('Unmatched')}</span>` : ''}
-  ${isLate ? html`<span class="badge pending">${t('Possibly late')}</span>` : ''}`
+  const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))
+  return html`${status} ${order === null ? badge(t('Unmatched'), 'pending') : ''}
+  ${isLate ? badge(t('Possibly late'), 'pending') : ''}`
 }
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
@@ -69,7 +75,7 @@ export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }:
     .servicesOf(withdrawalsModule)
     .withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
   const page = await bestEffort(read, 2_000)
-  if (page === null) return html`<p class="notice">${t('Withdrawals are temporarily unavailable.')}</p>`
+  if (page === null) return quietNotice(t('Withdrawals are temporarily unavailable.'))
   return html`${page.items.map(
     (withdrawal) =>
       html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
@@ -82,8 +88,7 @@ export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }:
 function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
   const { id, receivedAt, statement, order } = withdrawal
   const name = statement?.name ?? t('Erased customer')
-  const orderCell =
-    order === null ? (statement?.order ?? '') : html`<a href="${orderHref(order.id)}">${order.number}</a>`
+  const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
     html`<a href="${path}/${id}">${name}</a><small>${relativeTime(shop, receivedAt)}</small>`,
@@ -138,7 +143,7 @@ function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: W
   if (statement === undefined || receipt === 'full') return ''
   const subject = shop.i18n.t('mail.withdrawal.subject')
   const body = formatReceipt(shop, { id, receivedAt, statement })
-  return html`<a href="${toMailtoUrl(statement.email, { subject, body })}">${t('Email the full receipt')}</a>`
+  return textLink(toMailtoUrl(statement.email, { subject, body }), t('Email the full receipt'))
 }
 
 function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
@@ -147,7 +152,7 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
     [t('withdrawal|Received')]: shop.branding.admin.date(receivedAt, exactTime),
     ...(statement && {
       [t('Name')]: statement.name,
-      [t('Email')]: html`<a href="${toMailtoUrl(statement.email)}">${formatEmail(statement.email)}</a>`,
+      [t('Email')]: textLink(toMailtoUrl(statement.email), formatEmail(statement.email)),
       [t('Order')]: statement.order,
       [t('Items')]: statement.items ?? t('Entire order'),
     }),
@@ -175,9 +180,9 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   const match =
     order === null
       ? unmatched
-      : html`<p><a href="${orderHref(order.id)}">${t('Order {number}', { number: order.number })}</a></p>`
+      : html`<p>${textLink(orderHref(order.id), t('Order {number}', { number: order.number }))}</p>`
   const lateWarning = t('This may have arrived after the withdrawal period. Check the day of delivery.')
-  const card = html`${match} ${isLate ? html`<p class="notice warning">${lateWarning}</p>` : ''} ${form}`
+  const card = html`${match} ${isLate ? warningNotice(lateWarning) : ''} ${form}`
   return section(t('Order'), card)
 }
 

@@ -11,7 +11,15 @@ import { checkForm } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { alert, hidden, narrowView, definitions } from '../../core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  narrowView,
+  definitions,
+  quietNotice,
+  textLink,
+} from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { FormValues, Content } from '../../core/ui/forms/fields.ts'
@@ -88,7 +96,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
   const email = merchantAddress ?? senderAddress
   const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
   const mailLink = (to: string): Html =>
-    html`<a href="${toMailtoUrl(to, draft)}">${i18n.t('withdraw.byEmail', { email: formatEmail(to) })}</a>`
+    textLink(toMailtoUrl(to, draft), i18n.t('withdraw.byEmail', { email: formatEmail(to) }))
   const address = seller && [seller.name, ...listSellerAddress(seller, country)].join('\n')
   const imprintLink =
     imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`
@@ -151,7 +159,7 @@ const form = shopperForm({
     const policy = node.content.findLegalPage('withdrawal')
     const body = html`<p>${i18n.t('withdraw.intro')}</p>
       ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy === null ? '' : html`<p><a href="${contentPageHref(policy)}">${policy.title}</a></p>`}`
+      ${policy === null ? '' : html`<p>${textLink(contentPageHref(policy), policy.title)}</p>`}`
     return view(i18n.t('withdraw.title'), body)
   },
 })
@@ -185,8 +193,8 @@ export async function orderWithdrawalHtml(
   const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
   const href = `${withdrawPath}${toQueryString({ order: number })}`
   return [
-    received === undefined ? '' : html`<p class="notice">${received}</p>`,
-    isOffered ? html`<p class="no-print"><a href="${href}">${i18n.t('withdraw.link')}</a></p>` : '',
+    received === undefined ? '' : quietNotice(received),
+    isOffered ? html`<p class="no-print">${textLink(href, i18n.t('withdraw.link'))}</p>` : '',
   ]
 }
 
@@ -202,7 +210,7 @@ export const withdrawalPages = [
 /** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
 export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts {
   if (!node.content.offersWithdrawal()) return {}
-  const link = html`<a href="${withdrawPath}" role="button" class="secondary">${i18n.t('withdraw.link')}</a>`
+  const link = buttonLink(withdrawPath, i18n.t('withdraw.link'), 'secondary')
   return { footer: link }
 }
 

@@ -5,7 +5,7 @@ import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../../routes/admin-page.ts'
 import { breadcrumb } from '../admin-components.ts'
 import { pageHead } from '../admin-lists.ts'
-import { notice, hidden } from '../components.ts'
+import { notice, hidden, textLink } from '../components.ts'
 import { t } from '../i18n/admin.ts'
 import type { View, Html } from '../layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
@@ -91,10 +91,8 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   const { noun, action, listHref, isNew, message } = frame
   const { title = frame.title, formClass = 'settings-form', deleteWarning, scripts = [], styles = [] } = page
   const revision = hidden({ revision: frame.revision })
-  const {
-    buttons = html`<button>${t('Save')}</button>
-      ${listHref && html`<a href="${listHref}">${t('Cancel')}</a>`}`,
-  } = page
+  const { buttons = html`<button>${t('Save')}</button> ${listHref && textLink(listHref, t('Cancel'))}` } =
+    page
   const encoding = frame.isMultipart ? html`enctype="multipart/form-data"` : ''
   const id = page.formId && html`id="${page.formId}"`
   const form = html`<form

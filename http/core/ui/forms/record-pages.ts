@@ -8,6 +8,7 @@ import { adminPage, type AdminVisit } from '../../routes/admin-page.ts'
 import type { Page } from '../../routes/page.ts'
 import { capitalize } from '../admin-components.ts'
 import { addLink, listTable, pageHead } from '../admin-lists.ts'
+import { textLink } from '../components.ts'
 import { msg, t } from '../i18n/admin.ts'
 import type { Html, View } from '../layouts/layout.ts'
 import { editPages, type Edit } from './editor.ts'
@@ -27,7 +28,7 @@ export function paginate<Item>({ context }: AdminVisit, path: string, items: rea
   const page = Math.min(Number(/^[1-9]\d{0,5}$/.exec(context.req.query('page') ?? '')?.[0] ?? 1), pages)
   const first = (page - 1) * listPageLength
   const link = (to: number, text: string): Html | '' =>
-    to < 1 || to > pages ? '' : html`<a href="${path}?page=${to}">${text}</a>`
+    to < 1 || to > pages ? '' : textLink(`${path}?page=${to}`, text)
   const both = [link(page - 1, t('Previous page')), link(page + 1, t('Next page'))]
   const links: Content = pages === 1 ? '' : html`<div class="actions">${both}</div>`
   return { first, shown: items.slice(first, first + listPageLength), links }
@@ -62,8 +63,8 @@ export function recordPages<
     const columns = options.columns()
     const { shown, links } = paginate(visit, listPath, visit.shop.node.records.list(kind))
     const rows = shown.map((one) => {
-      const [name, ...others] = columns.map(([, cell]) => cell(one))
-      return [html`<a href="${listPath}/${encodeURIComponent(getId(one))}/edit">${name}</a>`, ...others]
+      const [name = '', ...others] = columns.map(([, cell]) => cell(one))
+      return [textLink(`${listPath}/${encodeURIComponent(getId(one))}/edit`, name), ...others]
     })
     const headings = columns.map(([heading]) => heading)
     const head = pageHead(t(title), addLink(addPath, t('Add {noun}', { noun: t(noun) })))

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, textLink } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
@@ -34,7 +34,7 @@ function codeHtml(text: string): (Html | string)[] {
 
 function schemaLink(schema: Schema | undefined): Html | string {
   const name = schema?.$ref?.split('/').at(-1)
-  if (name !== undefined) return html`<a href="#schema-${name}">${name}</a>`
+  if (name !== undefined) return textLink(`#schema-${name}`, name)
   return schema?.type === undefined ? '' : String(schema.type)
 }
 

@@ -3,7 +3,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { operators } from '../../../core/routes/page.ts'
 import { problemKinds } from '../../../core/routes/problems.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, textLink } from '../../../core/ui/components.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
@@ -11,7 +11,7 @@ import { docsView } from './docs-page.ts'
 function problemsView(): View {
   const rows = Object.entries(problemKinds).map(([name, { status, meaning }]) => [
     status,
-    html`<a href="/problems/${name}">${name}</a>`,
+    textLink(`/problems/${name}`, name),
     meaning,
   ])
   const body = html`<h1>Problems</h1>

@@ -6,7 +6,7 @@ import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { narrowView } from '../../../core/ui/components.ts'
+import { buttonLink, narrowView, textLink } from '../../../core/ui/components.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -30,7 +30,7 @@ export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
   return html`<ul class="addresses">
       ${saved.map(item)}
     </ul>
-    <p><a role="button" class="secondary" href="${addressBookPath}/new">${i18n.t('address.add')}</a></p>`
+    <p>${buttonLink(`${addressBookPath}/new`, i18n.t('address.add'), 'secondary')}</p>`
 }
 
 const form = shopperForm({
@@ -54,7 +54,7 @@ const form = shopperForm({
     // A new id is generated with the form, so submitting it twice adds only one address.
     const action = `${addressBookPath}/${context.req.param('address') ?? randomUUID()}`
     const body = html`${message} ${shopperFormHtml(action, i18n.t('address.save'), address)}
-      <p><a href="/account">${i18n.t('address.back')}</a></p>`
+      <p>${textLink('/account', i18n.t('address.back'))}</p>`
     return { ...narrowView(i18n.t('address.title'), body), scripts: [addressScript] }
   },
 })

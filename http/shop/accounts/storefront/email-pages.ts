@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { toComparableEmail } from '../../../../node/util/email.ts'
 import { loadProfile, seeOther, type PageResult } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { narrowView } from '../../../core/ui/components.ts'
+import { narrowView, textLink } from '../../../core/ui/components.ts'
 import { Invalid } from '../../../core/ui/forms/input.ts'
 import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
 import type { Profile } from '../../../core/ui/layouts/layout.ts'
@@ -42,7 +42,7 @@ const form = shopperForm({
       ${profile.email && html`<p>${i18n.write('account.emailNow', { email: address })}</p>`}
       ${shopperFormHtml(path, i18n.t('account.emailChange'), email, password)}
       <p><small>${i18n.t('account.passwordText')}</small></p>
-      <p><a href="/account">${i18n.t('account.back')}</a></p>`
+      <p>${textLink('/account', i18n.t('account.back'))}</p>`
     return { ...narrowView(i18n.t('account.emailChange'), body), profile }
   },
 })

@@ -14,7 +14,7 @@ import {
   type Visit,
 } from '../../../core/routes/page.ts'
 import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView, notice } from '../../../core/ui/components.ts'
+import { hidden, narrowView, notice, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Inputs } from '../../../core/ui/forms/input.ts'
@@ -77,7 +77,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const titles = { login: i18n.t('entry.logOn'), register: i18n.t('entry.register') }
       const next = safeRedirectPath(typed['next'])
       const other = isNew ? 'login' : 'register'
-      const link = html`<a href="/${other}${toQueryString({ next })}">${titles[other]}</a>`
+      const link = textLink(`/${other}${toQueryString({ next })}`, titles[other])
       // An imported customer has no password. Everybody who fails gets this offer, so it reveals no account.
       const offer = html`<form method="post" action="/forgot">
         ${hidden({ email: typed['email'], key: randomUUID() })}
@@ -89,7 +89,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const body = html`${message}
         ${shopperFormHtml(`/${kind}`, titles[kind], hiddenFields, Object.values(fields))}
         ${message && typed['email'] && typed['password'] ? offer : ''}
-        ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
+        ${isNew ? '' : html`<p>${textLink('/forgot', i18n.t('forgot.title'))}</p>`}
         <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>
         <p><small>${i18n.t('entry.cartComes')}</small></p>`
       return narrowView(titles[kind], body)
@@ -114,7 +114,7 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
   const { email = '' } = profile
   const body = html`<form class="account-header chips" method="post" action="/logout">
       <span>${email}</span>
-      <a href="/account/email">${i18n.t('account.emailChange')}</a>
+      ${textLink('/account/email', i18n.t('account.emailChange'))}
       <button class="link">${i18n.t('frame.logOff')}</button>
     </form>
     ${message}

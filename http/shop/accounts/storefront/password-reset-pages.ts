@@ -9,7 +9,7 @@ import { checkForm } from '../../../core/routes/input.ts'
 import { readLink } from '../../../core/routes/link-tokens.ts'
 import { bestEffort, readForm, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView } from '../../../core/ui/components.ts'
+import { hidden, narrowView, textLink } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
@@ -27,7 +27,7 @@ function emailSentView({ i18n, node }: AppContext, email: string): View {
   // Without SMTP, staff or an integration may still pass the link on.
   if (!node.mail.isConfigured())
     return narrowView(i18n.t('forgot.requested'), html`<p>${i18n.write('forgot.requestedText', values)}</p>`)
-  const again = html`<a href="/forgot">${i18n.t('forgot.sentAgain')}</a>`
+  const again = textLink('/forgot', i18n.t('forgot.sentAgain'))
   const body = html`<p>${i18n.write('forgot.sentText', values)}</p>
     <p>${i18n.write('forgot.sentNone', { link: again })}</p>`
   return narrowView(i18n.t('forgot.sent'), body)
@@ -44,7 +44,7 @@ const requestForm = shopperForm({
   errors: { 'too-many-requests': 'find.often' },
   view({ email }, { shop: { i18n, node }, message, isLinkExpired }) {
     const mode = node.mail.isConfigured() ? '' : 'Manual'
-    const link = html`<a href="/login">${i18n.t('forgot.overLogOn')}</a>`
+    const link = textLink('/login', i18n.t('forgot.overLogOn'))
     const body = html`${message}
       <p>${isLinkExpired ? i18n.write('forgot.overText', { link }) : i18n.t(`forgot.text${mode}`)}</p>
       ${shopperFormHtml('/forgot', i18n.t(`forgot.do${mode}`), hidden({ key: randomUUID() }), email)}`

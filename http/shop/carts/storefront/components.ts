@@ -4,6 +4,7 @@ import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts
 import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { sessionLifetimeMs } from '../../../core/limits.ts'
+import { buttonLink } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -122,8 +123,8 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: LineSele
       <small>${i18n.t(totalKey, { total: i18n.money(total, cart.currency) })}</small>
     </p>
     <div class="next">
-      <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
-      <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
+      ${buttonLink('/cart', i18n.t('cart.show'), 'secondary outline')}
+      ${buttonLink('/checkout', i18n.t('cart.checkout'))}
     </div>`
   return noticeFragment(shop, html`${content}${additionNotices.render(shop, { cart, item, quantity })}`)
 }

@@ -20,7 +20,7 @@ import { check } from '../../../core/routes/input.ts'
 import { renderStorefront, readForm, seeOther, visitors, type Page } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
+import { alert, buttonLink, hidden, quietNotice, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { privateThumbnail } from '../../../core/ui/image.ts'
@@ -148,8 +148,7 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   >
     ${thumbnail}
     <div class="item-details breakable">
-      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
-      ${metadataHtml(shop, item)}
+      ${forSale ? textLink(href, title) : html`<span>${title}</span>`} ${metadataHtml(shop, item)}
       <small class="subline"
         >${i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices)}</small
       >
@@ -161,20 +160,19 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
 }
 
 function notices(i18n: I18n, { complete, merged, ordering }: CartView): Html {
-  const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
   const listed = (lines: CartView['merged']): string =>
     lines.map((line) => `${line.quantity} × ${itemTitle(i18n, line)}`).join(', ')
-  return html`${complete ? '' : notice(i18n.t('cart.incomplete'))}
-  ${merged.length === 0 ? '' : notice(i18n.t('cart.merged', { items: listed(merged) }))}
+  return html`${complete ? '' : quietNotice(i18n.t('cart.incomplete'))}
+  ${merged.length === 0 ? '' : quietNotice(i18n.t('cart.merged', { items: listed(merged) }))}
   ${ordering.map(({ order, items: ordered }) => {
-    const link = html`<a href="/orders/${order}">${i18n.t('cart.orderingLink')}</a>`
-    return notice(i18n.write('cart.ordering', { items: listed(ordered), link }))
+    const link = textLink(`/orders/${order}`, i18n.t('cart.orderingLink'))
+    return quietNotice(i18n.write('cart.ordering', { items: listed(ordered), link }))
   })}`
 }
 
 function emptyCart(i18n: I18n): Html {
   return html`<p>${i18n.t('cart.empty')}</p>
-    <p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
+    <p>${buttonLink('/', i18n.t('cart.look'))}</p>`
 }
 
 function cartList(shop: AppContext, cart: CartView, { quoted, note }: Estimate): Html {
@@ -194,7 +192,7 @@ function cartList(shop: AppContext, cart: CartView, { quoted, note }: Estimate):
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
           : html`<p class="remark subline">${i18n.t('cart.goneFirst')}</p>`
       }
-      <a href="/">${i18n.t('cart.look')}</a>
+      ${textLink('/', i18n.t('cart.look'))}
     </div>
   </div>`
 }

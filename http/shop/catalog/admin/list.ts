@@ -13,7 +13,7 @@ import {
   searchForm,
   emptyState,
 } from '../../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { badge, buttonLink, hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues, Content } from '../../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
@@ -65,8 +65,8 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const priceNotes = listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
-    html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
-    html`<span class="badge ${status}">${formatProductStatus(status)}</span>`,
+    html`${textLink(productHref(handle), title)}<small>${skus}</small>`,
+    badge(formatProductStatus(status), status),
     html`${category}`,
     relativeTime(shop, updatedAt),
     html`${priceRange(shop, product)}${priceNotes}`,
@@ -87,9 +87,7 @@ function importAndExportLinks(): Html {
     csv: linkTo('/admin/export?format=csv'),
     jsonl: linkTo('/admin/export?format=jsonl'),
   })
-  return html`<a role="button" class="needs-write secondary outline" href="/admin/import"
-      >${t('verb|Import')}</a
-    >
+  return html`${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
     <span>${exportLinks}</span>`
 }
 
@@ -149,7 +147,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const body = html`<header class="page-head">
       <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
       <div class="toolbar">
-        <a role="button" class="needs-write" href="/admin/new">${t('New product')}</a>
+        ${buttonLink('/admin/new', t('New product'), 'needs-write')}
         ${hasRoute(shop, '/admin/import') ? importAndExportLinks() : ''}
       </div>
     </header>
@@ -158,7 +156,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>
       <div class="facets chips">${facetPanel(panel, facets)}</div>
-      ${isUntaxed ? '' : html`<p><a href="${toggled}">${t('Products with untaxed variants')}</a></p>`}
+      ${isUntaxed ? '' : html`<p>${textLink(toggled, t('Products with untaxed variants'))}</p>`}
     </details>
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
     ${saveFilterLink(filter)} ${products.length === 0 ? emptyState(t('No products found.')) : list}

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { warningNotice } from '../../../core/ui/components.ts'
 import { settingsHead } from '../../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
@@ -29,7 +30,7 @@ function feedView({ shop, context }: AdminVisit): View {
   })
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
-      ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
+      ${listWarnings(shop).map(warningNotice)}
       <section class="box">
         <h2>Google Merchant Center</h2>
         <p>${intro}</p>

@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { findFormerPrice } from '../../../../node/shop/catalog/variant.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import { badge } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { findImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -74,9 +75,9 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
     (one) => node.stock.isSoldOut(one.id) || findBackorderDate(shop, one) !== null,
   )
   const isOnSale = variants.some((one) => findFormerPrice(one) !== null && !node.stock.isSoldOut(one.id))
-  const badge = isSoldOut
-    ? html`<span class="badge sold-out">${i18n.t('product.soldOut')}</span>`
-    : isOnSale && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
+  const statusBadge = isSoldOut
+    ? badge(i18n.t('product.soldOut'), 'sold-out')
+    : isOnSale && badge(i18n.t('product.sale'), 'sale')
   const focalPoint = product.images.find(({ src }) => src === image)?.focalPoint
   const second = findSecondPhoto(listed)
   const hover = second && html`data-photo="${second}"`
@@ -89,6 +90,6 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
       ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
       ${productCardNotes.render(shop, product)}${colors(i18n, product)}</span
     >
-    ${badge}
+    ${statusBadge}
   </a>`
 }

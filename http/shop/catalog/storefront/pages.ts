@@ -17,7 +17,7 @@ import { checkQuery } from '../../../core/routes/input.ts'
 import type { HeaderList } from '../../../core/routes/responses.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
+import { buttonLink, notice, hidden, select, itemList, textLink } from '../../../core/ui/components.ts'
 import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toScopedQuery, toProductQuery, requirePathProduct, listShownProducts } from '../actions.ts'
@@ -79,7 +79,7 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
   const { limit, cursor } = query
   if (next === null && cursor === undefined && total <= listLimitDefault) return ''
   const first =
-    cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${i18n.t('catalog.first')}</a>`
+    cursor === undefined ? '' : textLink(`${path}${toQueryString(filter)}`, i18n.t('catalog.first'))
   const isLong = limit >= listLimitMax
   const more = isLong
     ? { ...filter, cursor: next ?? '' }
@@ -117,7 +117,7 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   const isTooNarrow = total > 0 && (isFiltered || tagHandles !== undefined)
   const message = q === undefined ? i18n.t('catalog.empty') : i18n.t('catalog.none', { q })
   const everywhere = i18n.t('catalog.everywhere', { count: total })
-  const clearFilters = html`<p><a role="button" href="${path}${toQueryString({ q })}">${everywhere}</a></p>`
+  const clearFilters = html`<p>${buttonLink(`${path}${toQueryString({ q })}`, everywhere)}</p>`
   const categories = search.categories()
   return html`<div class="empty-state">
     <p>${isTooNarrow ? i18n.t('catalog.noneFiltered') : message}</p>

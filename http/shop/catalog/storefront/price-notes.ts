@@ -13,6 +13,7 @@ import {
 } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import { textLink } from '../../../core/ui/components.ts'
 import { toLastInstant } from '../../../core/ui/i18n/days.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -69,7 +70,7 @@ export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement
 /** Links a text to the shipping policy. Returns null if the shop has none. */
 function linkShipping({ node }: SharedContext, text: string): Html | null {
   const page = node.content.findLegalPage('shipping')
-  return page === null ? null : html`<a href="${contentPageHref(page)}">${text}</a>`
+  return page === null ? null : textLink(contentPageHref(page), text)
 }
 
 /** Renders the prior price of a shown variant that is reduced, and the end of its sale. */

@@ -6,7 +6,7 @@ import { findFormerPrice, singleVariantTitle, type Variant } from '../../../../n
 import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { SharedVisit } from '../../../core/routes/shared.ts'
-import { alert, hidden, itemList } from '../../../core/ui/components.ts'
+import { alert, badge, hidden, itemList, textLink } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -122,11 +122,10 @@ function buyForm(
       ${i18n.t('product.showChoice')}
     </button>
   </noscript>`
-  const badge =
-    findFormerPrice(chosen.variant) && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
+  const saleBadge = findFormerPrice(chosen.variant) && badge(i18n.t('product.sale'), 'sale')
   return html`<div class="inline">
       <p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
-      ${badge}
+      ${saleBadge}
     </div>
     ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant)}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
@@ -182,7 +181,7 @@ function breadcrumbs(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
-      <li><a href="/">${i18n.t('catalog.home')}</a></li>
+      <li>${textLink('/', i18n.t('catalog.home'))}</li>
       ${product.category === '' ? '' : html`<li>${filterLink('category', product.category)}</li>`}
       ${productBreadcrumbs.render(shop, product)}
     </ul>

@@ -5,6 +5,7 @@ import type { Collection } from '../../../../node/shop/collections/collection.ts
 import { collectionPath } from '../../../core/paths.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
+import { badge, textLink } from '../../../core/ui/components.ts'
 import { confirmButton } from '../../../core/ui/forms/form-page.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -27,15 +28,15 @@ export function collectionHead(collection: Collection, current: 'Details' | 'Pro
     { href: path, text: t('Details'), isCurrent: current === 'Details' },
     { href: `${path}/products`, text: t('Products'), isCurrent: current === 'Products' },
   ]
-  const badge = published ? '' : html`<span class="badge draft">${t('Unpublished')}</span>`
-  const heading = html`${title} ${badge}`
+  const draftBadge = published ? '' : badge(t('Unpublished'), 'draft')
+  const heading = html`${title} ${draftBadge}`
   const deleteButton = confirmButton(
     `${path}/delete`,
     [t('Delete'), t('Yes, delete collection')],
     t('Its products stay. Links to it will stop working.'),
   )
   const actions = html`<div class="toolbar">
-    ${published ? html`<a href="${collectionPath(collection)}">${t('View in shop')}</a>` : ''} ${deleteButton}
+    ${published ? textLink(collectionPath(collection), t('View in shop')) : ''} ${deleteButton}
   </div>`
   return html`${breadcrumb(listPath, t('Collections'))} ${pageHead(heading, actions)}
   ${tabs(t('Collection'), links)}`

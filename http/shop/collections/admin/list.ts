@@ -12,6 +12,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
+import { badge } from '../../../core/ui/components.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
@@ -52,7 +53,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
     html`<span class="thumb">${productImage(image?.src, '', 'thumbnail')}</span>`,
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
       ><small>${describeMembers(shop, collection)}</small>`,
-    published ? places.join(', ') : html`<span class="badge draft">${t('Unpublished')}</span>`,
+    published ? places.join(', ') : badge(t('Unpublished'), 'draft'),
     html`<form class="order" method="post" action="${editHref(collection)}/move">
       ${moveButtons(title, index + 1, all.length, 'secondary outline')}
     </form>`,

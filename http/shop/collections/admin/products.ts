@@ -25,7 +25,7 @@ import {
   listTable,
   searchForm,
 } from '../../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { badge, hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
@@ -61,11 +61,10 @@ function pageHref(collection: Collection, query: Partial<Place> & { done?: strin
 
 function productCells(product: Product | null, handle: string): Html[] {
   const thumb = html`<span class="thumb">${productImage(product?.images[0]?.src, '', 'thumbnail')}</span>`
-  if (product === null) return [thumb, html`${handle} <span class="badge">${t('product|deleted')}</span>`]
+  if (product === null) return [thumb, html`${handle} ${badge(t('product|deleted'))}`]
   const { title, status, category } = product
-  const badge =
-    status === 'active' ? '' : html`<span class="badge ${status}">${formatProductStatus(status)}</span>`
-  return [thumb, html`${productLink(handle, title)} ${badge}<small>${category}</small>`]
+  const statusBadge = status === 'active' ? '' : badge(formatProductStatus(status), status)
+  return [thumb, html`${productLink(handle, title)} ${statusBadge}<small>${category}</small>`]
 }
 
 function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
@@ -116,9 +115,7 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
     ]
   })
   const link = (to: number, text: string): Html | '' =>
-    to < 1 || to > pages
-      ? ''
-      : html`<a href="${pageHref(collection, { ...place, page: String(to) })}">${text}</a>`
+    to < 1 || to > pages ? '' : textLink(pageHref(collection, { ...place, page: String(to) }), text)
   const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
     ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
     <div class="actions">
@@ -151,8 +148,7 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
     return [box, ...productCells(product, handle)]
   })
   const more =
-    found.next &&
-    html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">${t('More results')}</a>`
+    found.next && textLink(`${pageHref(collection, { ...place, cursor: found.next })}#add`, t('More results'))
   const results = html`<form method="post" action="${pageHref(collection, place)}">
     ${table('list members', [], rows)}
     <div class="actions"><button>${t('Add selected')}</button> ${more}</div>

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import { collectionPath } from '../../../core/paths.ts'
+import { textLink } from '../../../core/ui/components.ts'
 import { productBreadcrumbs, sitemapPaths } from '../../catalog/slots.ts'
 
 /** A hidden link to each collection of a product. `catalog.js` shows the one that the shopper came from. */
@@ -7,7 +8,7 @@ export const collectionBreadcrumbs = productBreadcrumbs.fill({
   render: ({ node }, product) =>
     node.collections
       .listShowing(product)
-      .map((one) => html`<li hidden><a href="${collectionPath(one)}">${one.title}</a></li>`),
+      .map((one) => html`<li hidden>${textLink(collectionPath(one), one.title)}</li>`),
 })
 
 /** The published collections, for search engines. */

@@ -17,7 +17,7 @@ import { listLimitDefault } from '../../../core/limits.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { itemList } from '../../../core/ui/components.ts'
+import { buttonLink, itemList, textLink } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
@@ -164,15 +164,10 @@ function collectionsPage(visit: SharedVisit): View {
   const { node, i18n } = visit.shop
   const { page, shown, hasMore } = listCollections(visit)
   const title = i18n.t('catalog.collections')
-  const next = html`<a role="button" class="next" href="/collections?page=${page + 1}"
-    >${i18n.t('catalog.next')}</a
-  >`
+  const next = buttonLink(`/collections?page=${page + 1}`, i18n.t('catalog.next'), 'next')
   const body = html`<h1>${title}</h1>
     ${shown.length === 0 ? '' : collectionTiles(shown.map((collection) => getTile(node, collection)))}
-    <div class="pages">
-      <a href="/products">${i18n.t('catalog.title')}</a>
-      ${hasMore ? next : ''}
-    </div>`
+    <div class="pages">${textLink('/products', i18n.t('catalog.title'))} ${hasMore ? next : ''}</div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
   return { title, body, ...canonical, menuPath: '/collections' }
 }

@@ -15,7 +15,7 @@ import { findTypeMismatch } from '../../../../node/util/image-types.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { hidden, notice } from '../../../core/ui/components.ts'
+import { hidden, notice, textLink, warningNotice } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field, checkbox, section } from '../../../core/ui/forms/fields.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
@@ -47,7 +47,7 @@ function languageNotice({ branding }: AppContext): Html | '' {
           'No native speaker has reviewed the {language} texts yet. <a>Read them</a>, above all the legal ones.',
           values,
         )
-  return html`<p class="notice warning">${text}</p>`
+  return warningNotice(text)
 }
 
 /** The limits of the PNG that an SVG logo becomes. Its size in pixels gives 300 dpi on an invoice. */
@@ -226,8 +226,7 @@ export const brandPages = editPages({
           ${textsHint}
           ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
         </p>`,
-      buttons: html`<button>${t('Save')}</button>
-        <a href="${visit.shop.hosts.homeHref}">${t('View shop')}</a>`,
+      buttons: html`<button>${t('Save')}</button> ${textLink(visit.shop.hosts.homeHref, t('View shop'))}`,
     }
   },
 })

@@ -11,7 +11,7 @@ import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, textLink } from '../../../core/ui/components.ts'
 import { findUnsupportedMarkup } from '../../../core/ui/description/unsupported.ts'
 import { slugify } from '../../../core/ui/format.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
@@ -31,7 +31,7 @@ const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) =
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
   const links = html`<div class="toolbar">
     <a href="/admin/theme/pages/${encodeURIComponent(page.name)}">${t('Edit sections')}</a>
-    <a href="${contentPageHref(page)}">${t('View in shop')}</a>
+    ${textLink(contentPageHref(page), t('View in shop'))}
   </div>`
   const head = html`${breadcrumb(listPath, t('Pages'))} ${pageHead(page.title, links)}`
   const buttons = html`<button>${t('Save')}</button>
@@ -48,8 +48,8 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
   const { pages } = shop.node.content
   const { shown, links } = paginate(visit, listPath, pages)
   const rows = shown.map((page) => [
-    html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
-    html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
+    textLink(`${listPath}/${encodeURIComponent(page.name)}`, page.title),
+    textLink(contentPageHref(page), contentPageHref(page)),
   ])
   const intro = tHtml(
     'Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.',

@@ -9,6 +9,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import { queryTextLengthMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '../../../core/ui/admin-lists.ts'
+import { badge, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
@@ -85,8 +86,7 @@ function groupsHtml(visit: AdminVisit): Html {
     const count = groups.get(group)?.filter(({ own }) => own !== undefined).length
     if (count === undefined) return ''
     return html`<a class="panel spread" href="${path}?group=${group}"
-      >${t(title)}
-      ${count === 0 ? '' : html`<span class="badge active">${t('{count} changed', { count })}</span>`}</a
+      >${t(title)} ${count === 0 ? '' : badge(t('{count} changed', { count }), 'active')}</a
     >`
   })
   return html`<div class="text-groups">${links}</div>`
@@ -142,7 +142,7 @@ export const textPages = editPages({
         texts,
         hint,
       ),
-      buttons: html`<button>${t('Save')}</button> <a href="${path}">${t('All texts')}</a>`,
+      buttons: html`<button>${t('Save')}</button> ${textLink(path, t('All texts'))}`,
       body: (form, message) =>
         html`<div class="settings">
           ${pageHead(title)} ${message} ${searchForm(path, title, search)}

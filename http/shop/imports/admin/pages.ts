@@ -9,7 +9,7 @@ import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
 import { relativeTime, toSentence } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
+import { alert, buttonLink, hidden, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import { disclosure, field, type Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
@@ -135,14 +135,13 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
     return html`<p>${tHtml('This file has a <a>newer preview</a>.', values)}</p>`
   }
   if (state !== 'done') return ''
-  if (!dryRun && kind)
-    return html`<p><a href="/admin/${kind}" role="button">${t(listTexts[kind].list)}</a></p>`
-  if (!dryRun) return html`<p><a href="${shop.hosts.homeHref}" role="button">${t('View shop')}</a></p>`
+  if (!dryRun && kind) return html`<p>${buttonLink(`/admin/${kind}`, t(listTexts[kind].list))}</p>`
+  if (!dryRun) return html`<p>${buttonLink(shop.hosts.homeHref, t('View shop'))}</p>`
   if (importedAs !== undefined)
     return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
   if (count === 0 && job.answer?.redirectsCreated === undefined)
-    return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
+    return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`
   const label = kind
     ? t(listTexts[kind].confirm, { count })
     : t('Import {count, plural, one {# product} other {# products}}', { count })
@@ -152,7 +151,7 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
     <button>${label}</button>
     ${customersNote}
     ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
-    <a href="${path}">${t('Choose another file')}</a>
+    ${textLink(path, t('Choose another file'))}
   </form>`
 }
 
@@ -199,7 +198,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
     ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)} ${columnForms(job)}
     ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
-    <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>
+    <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
   </section>`
   return { title, body }
 }
@@ -207,7 +206,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
 async function importsView(shop: AppContext, message: Content = ''): Promise<View> {
   const jobs = await getImportJobs(shop).newestFirst()
   const rows = jobs.map((job) => [
-    html`<a href="${importHref(job.id)}">${t(headlines[job.state][job.dryRun ? 1 : 0])}</a>
+    html`${textLink(importHref(job.id), t(headlines[job.state][job.dryRun ? 1 : 0]))}
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
     countsHtml(job),
   ])

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
-import { table, type Cells } from '../../../core/ui/components.ts'
+import { table, warningNotice, type Cells } from '../../../core/ui/components.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -87,7 +87,7 @@ function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean
         'This file made {count, plural, one {# variant} other {# variants}} untaxed. To change that, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.',
         values,
       )
-  return html`<p class="notice warning">${text}</p>`
+  return warningNotice(text)
 }
 
 /** Renders what an import skips, what it does not keep, and what it changes. */

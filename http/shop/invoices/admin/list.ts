@@ -16,7 +16,7 @@ import {
   filterTabs,
   searchForm,
 } from '../../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { hidden, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
@@ -63,7 +63,7 @@ function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   return [
     invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
     html`${buyer?.name ?? t('No name')}<small
-        ><a href="${orderHref(order)}">${tHtml('Order {number}', { number })}</a></small
+        >${textLink(orderHref(order), tHtml('Order {number}', { number }))}</small
       >`,
     html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${taxNote}`,
   ]

@@ -14,7 +14,7 @@ import { listLimitMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { table, narrowView } from '../../../core/ui/components.ts'
+import { buttonLink, table, narrowView } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -137,9 +137,7 @@ function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: 
     invoiceHtml(shop, invoice),
   ])
   const download =
-    invoices.length === 1
-      ? html`<a role="button" href="/admin/invoices/${first!.number}/pdf">${t('Download PDF')}</a>`
-      : ''
+    invoices.length === 1 ? buttonLink(`/admin/invoices/${first!.number}/pdf`, t('Download PDF')) : ''
   const actions = html`${heading} ${download}
   ${first && html`<button class="print secondary" hidden>${t('Print')}</button>`}`
   return printView(title, actions, documents)

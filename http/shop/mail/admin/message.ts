@@ -7,7 +7,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { descriptionList } from '../../../core/ui/components.ts'
+import { descriptionList, textLink } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { type Content, disclosure } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
@@ -46,7 +46,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
     ...(mail.documents && { [t('Attached')]: mail.documents.map(({ filename }) => filename).join(', ') }),
     [t('Event')]: html`${event.type}, ${relativeTime(shop, event.at)}`,
     ...(order && {
-      [t('Order')]: html`<a href="/admin/orders/${order.id}">${order.number ?? t('View order')}</a>`,
+      [t('Order')]: textLink(`/admin/orders/${order.id}`, order.number ?? t('View order')),
     }),
   })
   const resend = buttonForm(`${href}/resend`, t('Resend'), 'secondary')

@@ -14,7 +14,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { emptyState, listTable } from '../../../core/ui/admin-lists.ts'
-import { alert, descriptionList, nextPageLink, table } from '../../../core/ui/components.ts'
+import { alert, badge, descriptionList, nextPageLink, table, textLink } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import { section, disclosure, asPair, type Content } from '../../../core/ui/forms/fields.ts'
@@ -55,9 +55,7 @@ function offHtml({ nodes }: MailStatus): Html {
   const whereToSave = tHtml(
     'With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start every node with <code>--smtp-url-file</code>. See <code>docs/merchant/open.md</code>.',
   )
-  return html`<p>
-      <span class="badge">${t('off')}</span> ${t('No SMTP server is set up, so the shop sends no emails.')}
-    </p>
+  return html`<p>${badge(t('off'))} ${t('No SMTP server is set up, so the shop sends no emails.')}</p>
     <p>${howToEnable}</p>
     <p>${whereToSave}</p>`
 }
@@ -95,7 +93,7 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
     .map(({ event, audience, at }) => [
       relativeTime(shop, at),
       t(audienceNames[audience]),
-      html`<a href="${mailHref(event, audience)}">${t('View and resend')}</a>`,
+      textLink(mailHref(event, audience), t('View and resend')),
     ])
   const intro = t(
     'These emails were refused, or deferred for three days. Check the address in the order, then resend.',
@@ -106,9 +104,7 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
 function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   if (page === null) return emptyState(t('Emails are temporarily unavailable.'))
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => {
-    const title = mayReadMail(staff, event)
-      ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>`
-      : subject
+    const title = mayReadMail(staff, event) ? textLink(mailHref(event.number, audience), subject) : subject
     return [
       relativeTime(shop, event.at),
       html`${title} <small class="receiver breakable">${formatEmail(to)}</small>`,
@@ -129,7 +125,7 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
   const deliveries = deliveriesHtml(
     shop,
     status.deliveries.slice(0, deliveriesShown),
-    (event, { audience }) => html`<a href="${mailHref(event, audience)}">${t(audienceNames[audience])}</a>`,
+    (event, { audience }) => textLink(mailHref(event, audience), t(audienceNames[audience])),
   )
   return html`<div class="settings mail">
     <h1>${t('Email')}</h1>

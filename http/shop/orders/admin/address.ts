@@ -8,6 +8,7 @@ import type { PaymentRecord } from '../../../../node/shop/payments/payment.ts'
 import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
+import { textLink, warningNotice } from '../../../core/ui/components.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -28,7 +29,7 @@ function isCorrectable({ contact, status }: OrderRecord): boolean {
 /** Renders the link to the address page, if the order has an address that can be corrected. */
 export function addressLink(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCorrectable(order) || !hasPermission(staff, 'orders:write')) return ''
-  return html`<p><a href="${addressHref(order)}">${t('Edit address')}</a></p>`
+  return html`<p>${textLink(addressHref(order), t('Edit address'))}</p>`
 }
 
 /** An order that was priced by destination keeps its country. */
@@ -46,7 +47,7 @@ function protectionNotice(record: PaymentRecord | null): Html | '' {
     'The payment at {provider} names the shipping address. If you ship to another, you may lose seller protection in a dispute.',
     { provider: session.provider },
   )
-  return html`<p class="notice warning">${text}</p>`
+  return warningNotice(text)
 }
 
 const path = '/admin/orders/:id/address'

@@ -11,7 +11,7 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/
 import { parseJson, check, checkQuery } from '../../../core/routes/input.ts'
 import { bestEffort, readForm } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, itemList, table } from '../../../core/ui/components.ts'
+import { alert, hidden, itemList, table, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import {
   checkable,
@@ -268,7 +268,7 @@ export const carrierPages = [
       html`<p>${contents}</p>`,
       houseNumberNotice(shop, orders),
       orders.length === 0 ? '' : downloadForm('post', picked),
-      html`<p><a href="${carrierPath}">${t('Import tracking numbers')}</a></p>`,
+      html`<p>${textLink(carrierPath, t('Import tracking numbers'))}</p>`,
     )
   }),
 ]

@@ -29,7 +29,7 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
 import { selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
-import { notice, table, hidden } from '../../../core/ui/components.ts'
+import { badge, notice, table, hidden } from '../../../core/ui/components.ts'
 import {
   fieldError,
   type Content,
@@ -145,15 +145,13 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const isDueOnDelivery = order.paymentMethod === 'on-delivery' && getAmountDue(order) > 0
   const partialLabel = isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')
   const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
-  return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
-    ${isPartiallyShipped(order) ? html`<span class="badge">${partialLabel}</span>` : ''}
-    ${order.holds?.map((hold) => html`<span class="badge hold">${t(holdLabels[hold])}</span> `)}
-    ${isPlain ? '' : html`<span class="badge ${payment}">${paymentLabel}</span>`}
-    ${isBeingPacked ? html`<span class="badge">${t('Being packed')}</span>` : ''}
-    ${getConfirmationDeadline(order) === null ? '' : html`<span class="badge">${t('Unconfirmed')}</span>`}
-    ${isBackordered(order) ? html`<span class="badge">${t('Backorder')}</span>` : ''}
-    ${isDueOnDelivery ? html`<span class="badge">${t('Due on delivery')}</span>` : ''}
-    ${order.erasure === undefined ? '' : html`<span class="badge">${t('Erasure pending')}</span>`}`
+  return html`${badge(nameStatus(shop, order), status)}
+  ${isPartiallyShipped(order) ? badge(partialLabel) : ''}
+  ${order.holds?.map((hold) => html`${badge(t(holdLabels[hold]), 'hold')} `)}
+  ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked ? badge(t('Being packed')) : ''}
+  ${getConfirmationDeadline(order) === null ? '' : badge(t('Unconfirmed'))}
+  ${isBackordered(order) ? badge(t('Backorder')) : ''} ${isDueOnDelivery ? badge(t('Due on delivery')) : ''}
+  ${order.erasure === undefined ? '' : badge(t('Erasure pending'))}`
 }
 
 /** Returns the path of an order's admin page. */

@@ -17,6 +17,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { quietNotice, warningNotice } from '../../../core/ui/components.ts'
 import { checkable, section } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
@@ -136,7 +137,7 @@ export function packingNotice(shop: AppContext, { packedAt, status }: OrderRecor
     'Packing began {time}. Before you cancel or change this order, make sure that its parcel has not left.',
     { time: relativeTime(shop, packedAt) },
   )
-  return html`<p class="notice">${text}</p>`
+  return quietNotice(text)
 }
 
 /**
@@ -154,7 +155,7 @@ export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLim
   )
   const isReopenable =
     order.contact !== undefined && !('problem' in planTransition({ to: 'reopened' }, order))
-  return html`${hasHold(order, 'credited') ? html`<p class="notice warning">${credited}</p>` : ''}
+  return html`${hasHold(order, 'credited') ? warningNotice(credited) : ''}
   ${isInReview(order) ? reviewCard(order, isWriter) : ''}
   ${holds.map((hold) => holdCard(order, hold, isWriter))} ${confirmationCard(shop, order, isWriter)}
   ${isReopenable && isWriter ? reopenCard(shop, order, isLimited) : ''}`

@@ -20,7 +20,7 @@ import {
   emptyState,
   pageHead,
 } from '../../../core/ui/admin-lists.ts'
-import { hidden, nextPageLink, select } from '../../../core/ui/components.ts'
+import { badge, buttonLink, hidden, nextPageLink, select, textLink } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -104,8 +104,8 @@ function tabsHtml(filter: FormValues, counts: Record<Count, number> | null): Htm
   const links = statusTabs.map(({ label, list, count: name, isPermanent = false }) => {
     const count = (name && counts?.[name]) ?? 0
     const isCurrent = tabParams.every((param) => tabFilter[param] === list[param])
-    const badge = count === 0 || isNarrowed ? '' : html` <span class="badge">${formatCount(count)}</span>`
-    const text = html`<span>${t(label)}</span>${badge}`
+    const countBadge = count === 0 || isNarrowed ? '' : html` ${badge(formatCount(count))}`
+    const text = html`<span>${t(label)}</span>${countBadge}`
     return {
       href: listHref(filter, { ...noTab, ...list }),
       text,
@@ -114,9 +114,7 @@ function tabsHtml(filter: FormValues, counts: Record<Count, number> | null): Htm
     }
   })
   const shown = links.filter(({ isTab }) => isTab)
-  const others = links
-    .filter(({ isTab }) => !isTab)
-    .map(({ href, text }) => html`<a href="${href}">${text}</a>`)
+  const others = links.filter(({ isTab }) => !isTab).map(({ href, text }) => textLink(href, text))
   return html`<div class="order-tabs">${tabs(t('Status'), shown)} ${actionMenu(t('More'), others)}</div>`
 }
 
@@ -220,10 +218,9 @@ function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
 
 /** Renders the actions beside the heading, which need no selection. */
 function headActions(shop: AppContext, staff: Staff, filter: FormValues): Html {
-  const link = (href: string, label: string): Html =>
-    html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
+  const link = (href: string, label: string): Html => buttonLink(href, label, 'secondary outline')
   const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
-    html`<a href="/admin/orders/export${toQueryString({ ...filter, format, ...options })}">${label}</a>`
+    textLink(`/admin/orders/export${toQueryString({ ...filter, format, ...options })}`, label)
   const files = [
     file('CSV', 'csv'),
     file(t('CSV with decimal commas'), 'csv', { decimalMark: 'comma' }),
@@ -310,9 +307,8 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
   ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(filter, counts)} ${filterForm(filter)}
-  ${everywhere === null ? '' : html`<p><a href="${everywhere}">${t('Search all orders')}</a></p>`}
-  ${userFilter} ${listHtml(visit, found, filter)}
-  ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
+  ${everywhere === null ? '' : html`<p>${textLink(everywhere, t('Search all orders'))}</p>`} ${userFilter}
+  ${listHtml(visit, found, filter)} ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }

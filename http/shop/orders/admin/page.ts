@@ -13,7 +13,7 @@ import { check } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
-import { alert, table } from '../../../core/ui/components.ts'
+import { alert, quietNotice, table, textLink, warningNotice } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { checkable, section, type Content, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -138,13 +138,12 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const isUnknown = isDoubted(contact ?? {}, 'region') || isDoubted(contact ?? {}, 'postalCode')
   const unknownPlace = t('Souk does not know this region or postal code. Check the address and the tax.')
   const card = html`<address>${addressHtml(shop, order)}</address>
-    ${order.quote?.lacksTaxRate ? html`<p class="notice warning">${untaxed}</p>` : ''}
-    ${isUnknown ? html`<p class="notice warning">${unknownPlace}</p>` : ''}
-    ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">${unusualZip}</p>` : ''}
-    ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
+    ${order.quote?.lacksTaxRate ? warningNotice(untaxed) : ''} ${isUnknown ? warningNotice(unknownPlace) : ''}
+    ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
+    ${email === undefined ? '' : html`<p>${textLink(toMailtoUrl(email), formatEmail(email))}</p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
-    ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(staff, order)}
-    <p><a href="${all}">${t('View this customer’s orders')}</a></p>`
+    ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
+    <p>${textLink(all, t('View this customer’s orders'))}</p>`
   return section(t('Customer'), card)
 }
 
@@ -233,7 +232,7 @@ function erasureNotice({ erasure }: OrderRecord): Html | '' {
   const text = t(
     'This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.',
   )
-  return html`<p class="notice">${text}</p>`
+  return quietNotice(text)
 }
 
 async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure = {}) {

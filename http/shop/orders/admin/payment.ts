@@ -26,7 +26,7 @@ import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods
 import { isPaidAtGateway, type PaymentRecord } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { hidden, factList } from '../../../core/ui/components.ts'
+import { hidden, factList, warningNotice } from '../../../core/ui/components.ts'
 import {
   checkable,
   field,
@@ -201,9 +201,9 @@ function formsHtml(
   if (order.payment !== 'refund-due' || (due <= 0 && order.total > 0)) return surplus
   if (mustAwaitDispute(order, record)) {
     const form = moneyForm(shop, order, 'refunded', failed)
-    return html`<p class="notice warning">${t(disputedAdvice)}</p>
-      ${disclosure(t('Record a refund that was sent already'), form, failed.typed['status'] === 'refunded')}
-      ${surplus}`
+    return html`${warningNotice(t(disputedAdvice))}
+    ${disclosure(t('Record a refund that was sent already'), form, failed.typed['status'] === 'refunded')}
+    ${surplus}`
   }
   const refundable = getRefundable(record)
   const isAtGateway = due > 0 && refundable.amount > 0 && isPaidAtGateway(order)

@@ -18,7 +18,7 @@ import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
 import { coreAssets } from '../../../core/ui/assets/sources.ts'
-import { table } from '../../../core/ui/components.ts'
+import { quietNotice, table } from '../../../core/ui/components.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
@@ -155,8 +155,7 @@ function pickListView({ branding, now }: AppContext, { items, orders, leftOut, i
       </h1>
       <p>${branding.admin.time(new Date(now()).toISOString())}</p>
     </header>
-    ${isComplete ? '' : html`<p class="notice">${incompleteText}</p>`}
-    ${others === '' ? '' : html`<p class="notice">${leftOutText}</p>`}
+    ${isComplete ? '' : quietNotice(incompleteText)} ${others === '' ? '' : quietNotice(leftOutText)}
     ${rows.length === 0 ? t('Nothing to ship.') : table('list', heads, rows)}
   </article>`
   return printView(t('Pick list'), [], sheet)

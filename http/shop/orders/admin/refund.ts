@@ -22,7 +22,15 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, table, factList } from '../../../core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  table,
+  factList,
+  textLink,
+  warningNotice,
+} from '../../../core/ui/components.ts'
 import {
   hasErrors,
   type FormState,
@@ -83,7 +91,7 @@ function nameAction(order: OrderRecord): string {
 export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
   const link = (query: string, label: string): Html =>
-    html`<a role="button" class="secondary outline" href="${refundHref(order)}${query}">${label}</a>`
+    buttonLink(`${refundHref(order)}${query}`, label, 'secondary outline')
   return html`${link('', nameAction(order))}
   ${isPartiallyShipped(order) ? link('?unshipped=true', t('Cancel remaining items')) : ''}`
 }
@@ -92,7 +100,7 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
 export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
-  const assignLink = html`<a href="${refundHref(order)}?assign=true">${t('Say what it was for')}</a>`
+  const assignLink = textLink(`${refundHref(order)}?assign=true`, t('Say what it was for'))
   return html`<p class="muted">
     ${t('{amount} of the credits names no item.', { amount: i18n.money(amount, order.currency) })}
     ${canChange(staff, 'credited') ? assignLink : ''}
@@ -279,7 +287,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const body = html`${back}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
-    ${mustAwaitDispute(order, record) ? html`<p class="notice warning">${t(disputedAdvice)}</p>` : ''}
+    ${mustAwaitDispute(order, record) ? warningNotice(t(disputedAdvice)) : ''}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
       <div class="columns">

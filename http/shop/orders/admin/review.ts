@@ -16,7 +16,7 @@ import { check, checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { rowCheckbox, selectedIds, emptyState } from '../../../core/ui/admin-lists.ts'
-import { nextPageLink, table } from '../../../core/ui/components.ts'
+import { nextPageLink, table, textLink } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -43,7 +43,7 @@ export function reviewNotice(review: Review | null): Html | '' {
   })
   return html`<p class="notice warning">
     ${t('This shop was restored or recovered.')} ${review.orders === 0 ? '' : waiting}
-    <a href="${reviewPath}">${review.orders === 0 ? t('Finish the review') : t('Review orders')}</a>
+    ${textLink(reviewPath, review.orders === 0 ? t('Finish the review') : t('Review orders'))}
   </p>`
 }
 

@@ -12,7 +12,7 @@ import { largeForm } from '../../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../../core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
-import { hidden } from '../../../core/ui/components.ts'
+import { hidden, textLink } from '../../../core/ui/components.ts'
 import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
 import { t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { View, Html } from '../../../core/ui/layouts/layout.ts'
@@ -63,7 +63,7 @@ export function selectionPage(
 export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
   return html`<div class="actions">
     ${hidden({ key: randomUUID(), back })} ${fields} <button>${button}</button>
-    <span class="count" role="status"></span> <a href="${back}">${t('Back to orders')}</a>
+    <span class="count" role="status"></span> ${textLink(back, t('Back to orders'))}
   </div>`
 }
 

@@ -27,7 +27,7 @@ import { sum } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { hidden, itemList, table } from '../../../core/ui/components.ts'
+import { badge, hidden, itemList, table } from '../../../core/ui/components.ts'
 import {
   disclosure,
   section,
@@ -291,8 +291,11 @@ export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: For
     const { number, at, lines, overshipped = [] } = shipment
     const describe = ({ line, quantity }: LineUnits): Html =>
       html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(visit.shop, order, line, 'staff')}`
-    const badge = html`<span class="badge hold">${t('Overshipped')}</span>`
-    const items = [...lines.map(describe), ...overshipped.map((units) => html`${describe(units)} ${badge}`)]
+    const overshippedBadge = badge(t('Overshipped'), 'hold')
+    const items = [
+      ...lines.map(describe),
+      ...overshipped.map((units) => html`${describe(units)} ${overshippedBadge}`),
+    ]
     const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
       >${t('Packing slip')}</a
     >`

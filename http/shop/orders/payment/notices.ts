@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { getAmountDue, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { factList, notice } from '../../../core/ui/components.ts'
+import { buttonLink, factList, notice, quietNotice, textLink } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { namePayButton } from './brands.ts'
@@ -14,7 +14,7 @@ import { createTransferQr, listTransferFacts } from './transfer.ts'
 /** Renders "Pay now" if the order is payable. */
 export function payLink(shop: AppContext, order: OrderRecord): Html | '' {
   if (findPaymentUrl(shop, order) === null) return ''
-  return html`<a href="${createPaymentPath(shop, order)}">${shop.i18n.t('pay.now')}</a>`
+  return textLink(createPaymentPath(shop, order), shop.i18n.t('pay.now'))
 }
 
 /**
@@ -24,7 +24,7 @@ export function payButtons(shop: AppContext, order: OrderRecord): Html {
   const { gateways } = shop.node
   const buttons = gateways.listOffered(getAmountDue(order)).map((gateway) => {
     const href = createPaymentPath(shop, order, gateway.id)
-    return html`<a role="button" class="pay" href="${href}">${namePayButton(shop.i18n, gateway)}</a>`
+    return buttonLink(href, namePayButton(shop.i18n, gateway), 'pay')
   })
   const reason = gateways.listOffered().length === 0 ? 'pay.unavailable' : 'pay.amountRefused'
   if (buttons.length === 0) return html`<span>${shop.i18n.t(reason)}</span>`
@@ -65,9 +65,7 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
 /** Renders the way to a payment that waits for the shopper, unless the order no longer needs it. */
 function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
   if (findPaymentUrl(shop, order) === null) return ''
-  const button = html`<a role="button" class="pay" href="${createPaymentPath(shop, order)}"
-    >${shop.i18n.t('pay.instructions')}</a
-  >`
+  const button = buttonLink(createPaymentPath(shop, order), shop.i18n.t('pay.instructions'), 'pay')
   return html`<div class="notice how-to-pay">
     <p class="to-pay row spread">${shop.i18n.t('pay.open')} ${button}</p>
   </div>`
@@ -80,7 +78,7 @@ function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
 export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
   const { i18n } = shop
   const { payment } = order
-  if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
+  if (payment === 'refund-due') return quietNotice(i18n.t('pay.back'))
   if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
   if (order.isShopperActionNeeded === true) return actionNotice(shop, order)
   if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))
@@ -90,7 +88,7 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
   const onlinePath = ways.some(({ method }) => method === 'online') ? createPaymentPath(shop, order) : null
   if (isAwaited && onlinePath !== null) {
-    const link = html`<a href="${onlinePath}">${i18n.t('pay.now')}</a>`
+    const link = textLink(onlinePath, i18n.t('pay.now'))
     return html`<p class="notice no-print" role="status">
       ${i18n.t('pay.awaited')} <small>${i18n.write('pay.failed', { link })}</small>
     </p>`
@@ -103,6 +101,6 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   const alternative =
     own.method === 'online' || onlinePath === null
       ? ''
-      : html`<p><a href="${onlinePath}">${i18n.t('pay.onlineInstead')}</a></p>`
+      : html`<p>${textLink(onlinePath, i18n.t('pay.onlineInstead'))}</p>`
   return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
 }

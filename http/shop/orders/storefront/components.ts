@@ -36,7 +36,15 @@ import {
 } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { indexBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { factList, itemList, notice, type Fact } from '../../../core/ui/components.ts'
+import {
+  badge,
+  factList,
+  itemList,
+  notice,
+  quietNotice,
+  textLink,
+  type Fact,
+} from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import { privateThumbnail } from '../../../core/ui/image.ts'
@@ -70,13 +78,12 @@ function nameEntry(order: OrderRecord, entry: HistoryEntry) {
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
-  if (isCancelledExchange(order))
-    return html`<span class="badge cancelled">${i18n.t('order.cancelled')}</span>`
+  if (isCancelledExchange(order)) return badge(i18n.t('order.cancelled'), 'cancelled')
   const isOffset = order.status === 'refunded' && isOnlyOffset(order)
   const name = order.status === 'shipped' ? nameShipped(order) : isOffset ? 'exchanged' : order.status
   const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
   const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
-  return html`<span class="badge ${order.status}">${label}</span>`
+  return badge(label, order.status)
 }
 
 /** Returns what is known about a refusal besides its reason, such as the items that sold out. */
@@ -97,17 +104,16 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
     return html`<div class="notice" role="alert">
       <p>${i18n.t(`order.because.${order.reason}`)}</p>
       ${listRefusalDetails(i18n, order).map((text) => html`<p>${text}</p>`)}
-      <p><a href="/cart">${i18n.t('cart.show')}</a></p>
+      <p>${textLink('/cart', i18n.t('cart.show'))}</p>
     </div>`
-  if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
+  if (isInReview(order)) return quietNotice(i18n.t('order.inReview'))
   if (hasHold(order, 'cancellation-requested'))
     return html`<p class="notice" role="status">
       ${i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested')}
     </p>`
-  if (isBackordered(order) && !hasShipment(order))
-    return html`<p class="notice">${i18n.t('backorder.order')}</p>`
+  if (isBackordered(order) && !hasShipment(order)) return quietNotice(i18n.t('backorder.order'))
   const expiry = order.paymentMethod === 'on-delivery' ? 'order.unconfirmedText' : 'order.expiredText'
-  return isExpired(order) ? html`<p class="notice">${i18n.t(expiry)}</p>` : ''
+  return isExpired(order) ? quietNotice(i18n.t(expiry)) : ''
 }
 
 /** Returns an order's shipping method with its delivery time, which a backorder voids, or an empty text. */

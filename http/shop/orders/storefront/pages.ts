@@ -25,7 +25,7 @@ import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../c
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden, nextPageLink, notice, table } from '../../../core/ui/components.ts'
+import { alert, hidden, nextPageLink, notice, table, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -83,7 +83,7 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
       ? 'order.nextConfirm'
       : null
     : (`order.${isMailed ? 'nextMail' : 'nextShip'}${isPickup(order) ? 'Pickup' : ''}` as const)
-  const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
+  const register = textLink(`/register?next=/orders/${id}`, i18n.t('order.registerLink'))
   const arrival = isPending
     ? i18n.t('order.arriving')
     : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })
@@ -149,8 +149,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
       ${order.number !== null && !isNew ? again : ''} ${canCancel ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
-      ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}
-      <a href="/orders">${i18n.t('order.all')}</a>
+      ${isNew ? textLink('/', i18n.t('cart.look')) : ''} ${textLink('/orders', i18n.t('order.all'))}
     </p>`
 }
 
@@ -204,7 +203,7 @@ async function orderPage(visit: Visit, access: OrderAccess, message?: string) {
   const actions =
     link === null
       ? actionsHtml(i18n, order, isNew)
-      : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`
+      : html`<p class="no-print">${textLink('/', i18n.t('cart.look'))}</p>`
   const body = html`<section
     id="order"
     class="order order-columns"
@@ -268,7 +267,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
   const found = await shop.node.orders.list({ ...query, includesMatchedByEmail: true })
   const rows = found.items.map((order) => [
-    html`<a href="/orders/${order.id}">${order.number ?? i18n.t('order.title')}</a>`,
+    textLink(`/orders/${order.id}`, order.number ?? i18n.t('order.title')),
     i18n.day(order.createdAt),
     html`${statusBadge(i18n, order)}
     ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(i18n, order)}`,
@@ -276,7 +275,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   ])
   // A guest may have placed orders on another device.
   const lookup = () =>
-    rows.length > 0 ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(shop)
+    rows.length > 0 ? html`<p>${textLink('/find-order', i18n.t('find.other'))}</p>` : lookupForm(shop)
   const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${staleNotice(i18n, found)}
@@ -291,7 +290,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
 function anonymousView({ shop, context }: Visit, message: string | null = null): View {
   const { i18n } = shop
   const href = `/login${toQueryString({ next: context.req.path })}`
-  const link = html`<a href="${href}">${i18n.t('orders.logOnLink')}</a>`
+  const link = textLink(href, i18n.t('orders.logOnLink'))
   const body = html`<div class="narrow">
     <h1>${i18n.t('orders.title')}</h1>
     ${alert(message)}

@@ -13,6 +13,7 @@ import { needsConsentToCancel } from '../../../../node/shop/orders/shipments/ful
 import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
+import { buttonLink, textLink } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** The page that asks, and what stops its new order besides sold-out items. */
@@ -61,16 +62,14 @@ function noticeHtml(
 ): Html {
   const path = `/orders/${order.id}`
   const values = {
-    number: html`<a href="${path}">${order.number}</a>`,
+    number: textLink(path, order.number ?? ''),
     total: i18n.money(getCurrent(order).total, order.currency),
   }
   const isOnline = node.payments.getMethod(order) === 'online'
   return html`<div class="notice unpaid-order">
     <p>${i18n.write('order.unpaid', values)} ${isHolding ? i18n.t('order.unpaidHolds') : ''}</p>
     <p class="toolbar">
-      <a role="button" href="${path}${isOnline ? '/pay' : ''}"
-        >${i18n.t(isOnline ? 'pay.now' : 'checkout.orderedLink')}</a
-      >
+      ${buttonLink(`${path}${isOnline ? '/pay' : ''}`, i18n.t(isOnline ? 'pay.now' : 'checkout.orderedLink'))}
       <button class="secondary outline" formaction="${path}/cancel?from=${page}">
         ${i18n.t('order.cancel')}
       </button>

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { Connection, Failure, GatewayStatus } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, textLink } from '../../../core/ui/components.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { dashboardProblems } from '../../dashboard/slots.ts'
@@ -70,7 +70,7 @@ const listNames = (nodes: readonly { node: string }[]): string =>
 
 function problemHtml(title: string, remedy: string, detail = ''): Html {
   return html`<li>
-    <a href="/admin/payments#gateways">${title}</a>. ${remedy}
+    ${textLink('/admin/payments#gateways', title)}. ${remedy}
     ${detail === '' ? '' : html`<br /><small>${detail}</small>`}
   </li>`
 }
@@ -121,7 +121,7 @@ function listUnmatched({ backlog }: GatewayStatus): Html[] {
     const text = isConfirmed
       ? msg('{provider} has {count, plural, one {# payment} other {# payments}} without an order')
       : msg('{provider} may have {count, plural, one {# payment} other {# payments}} that the shop lacks')
-    const link = html`<a href="${reviewPath}#payments">${t(text, { provider, count: payments.length })}</a>`
+    const link = textLink(`${reviewPath}#payments`, t(text, { provider, count: payments.length }))
     return html`<li>${link}. ${t(isConfirmed ? remedies.noOrder : remedies.unconfirmed)}</li>`
   })
 }

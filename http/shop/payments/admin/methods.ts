@@ -6,6 +6,7 @@ import { instructionsLengthMax } from '../../../../node/shop/orders/payment-meth
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { textLink, warningNotice } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { pair, section } from '../../../core/ui/forms/fields.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
@@ -49,8 +50,7 @@ function deadlineHtml({ node }: AppContext): Html {
     },
   )
   const text = html`<p>
-    ${deadlines}
-    <a href="/admin/checkout">${t('Change the deadlines and the limits on unpaid orders')}</a>
+    ${deadlines} ${textLink('/admin/checkout', t('Change the deadlines and the limits on unpaid orders'))}
   </p>`
   return section(t('Payment deadlines'), text)
 }
@@ -59,22 +59,23 @@ function noMethodWarning(): Html {
   const text = t(
     'No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.',
   )
-  return html`<p class="notice warning">${text}</p>`
+  return warningNotice(text)
 }
 
 function accountWarning({ node }: AppContext): Html | '' {
   const { account } = node.payments.settings().value.bankTransfer
-  const warn = (text: string): Html => html`<p class="notice warning">${text}</p>`
   if (account === undefined) return ''
   // Earlier releases accepted one.
   if (isQRIBAN(account.iban))
-    return warn(
+    return warningNotice(
       t(
         'Banks refuse transfers to your QR-IBAN, because orders have no QR reference. Enter your account’s ordinary IBAN.',
       ),
     )
   if (node.catalog.currency().code !== 'EUR' || !lacksBic(account)) return ''
-  return warn(t('Enter your BIC to give shoppers a QR code. It is required for an account outside the EEA.'))
+  return warningNotice(
+    t('Enter your BIC to give shoppers a QR code. It is required for an account outside the EEA.'),
+  )
 }
 
 function methodInputs(input: InputTypes) {

@@ -19,6 +19,7 @@ import {
 } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { warningNotice } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../core/ui/i18n/errors.ts'
@@ -120,7 +121,7 @@ export function gatewayNotices(
     return adviseOnDispute(dispute, values, !isRefundBarred(record, order))
   })
   const sessions = record.sessions.flatMap((session) => adviseOnSession(shop, session, order) ?? [])
-  return html`${[...disputes, ...sessions].map((text) => html`<p class="notice warning">${text}</p>`)}`
+  return html`${[...disputes, ...sessions].map(warningNotice)}`
 }
 
 function explainRefund(

@@ -1,7 +1,6 @@
 /** Changes one part of the checkout settings. An edit conflicts only with another edit of the same part. */
 
 import { hash } from 'node:crypto'
-import { html } from 'hono/html'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { onlyOwners } from '../../../../node/shop/theme/schema/payment-texts.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
@@ -9,6 +8,7 @@ import { requireRevision } from '../../../../node/util/revisions.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { requireFreshLogin } from '../../../core/routes/fresh-login.ts'
+import { warningNotice } from '../../../core/ui/components.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
@@ -95,5 +95,5 @@ export function countryReminder({ country }: CheckoutSettings): Html | '' {
   const text = tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', {
     a: linkTo('/admin/checkout'),
   })
-  return html`<p class="notice warning">${text}</p>`
+  return warningNotice(text)
 }

@@ -13,7 +13,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther, readForm } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
-import { hidden, table } from '../../../core/ui/components.ts'
+import { buttonLink, hidden, table } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
 import { asPair, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
 import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
@@ -141,7 +141,7 @@ function listView({ shop }: AdminVisit, message: Content): View {
     ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
     <header class="page-head">
       <p class="intro">${intro}</p>
-      <div class="toolbar needs-write"><a role="button" href="${path}/new">${t('shipping|Add rate')}</a></div>
+      <div class="toolbar needs-write">${buttonLink(`${path}/new`, t('shipping|Add rate'))}</div>
     </header>
     ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))}
     ${orderHtml(settings.shippingRates)}`

@@ -11,7 +11,7 @@ import { decodeFile } from '../../../core/csv/encoding.ts'
 import { Header } from '../../../core/csv/table.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { hidden, notice } from '../../../core/ui/components.ts'
+import { hidden, notice, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field } from '../../../core/ui/forms/fields.ts'
@@ -123,7 +123,7 @@ const importPages = editPages({
       intro: html`${countryReminder(shop.node.quotes.settings().value)}
         <p class="intro">${instructions}</p>`,
       fields: file,
-      buttons: html`<button>${t('verb|Import')}</button> <a href="${listPath}">${t('Cancel')}</a>`,
+      buttons: html`<button>${t('verb|Import')}</button> ${textLink(listPath, t('Cancel'))}`,
     }
   },
 })

@@ -15,7 +15,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
-import { nextPageLink, select } from '../../../core/ui/components.ts'
+import { nextPageLink, select, textLink } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
 import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
@@ -85,7 +85,7 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
     ...(listScheduled(settings, country).length > 0 ? [t('scheduled rates')] : []),
   ]
   return [
-    html`<a href="${countryPath(country)}">${nameCountry(country)}</a>`,
+    textLink(countryPath(country), nameCountry(country)),
     html`${others.join(', ')}`,
     standard === undefined ? html`${t('rate|None')}` : rateHtml(shop, standard),
   ]
@@ -105,7 +105,7 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
             add: linkTo(`${countryPath(country)}/new`),
             exempt: linkTo(`${countryPath(country)}/new?exempt=true`),
           })
-        : html`<a href="${countryPath(country)}/${fingerprint(zero)}">${t('Say why the rate is 0%')}</a>`
+        : textLink(`${countryPath(country)}/${fingerprint(zero)}`, t('Say why the rate is 0%'))
     const name = nameCountry(country)
     return html`<li>
       ${isPartly ? t('{country}, where no regional rate applies', { country: name }) : name}: ${links}.
@@ -230,7 +230,7 @@ function countryView(visit: AdminVisit, message: Content): View {
     )
   const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
   const rows = found.slice(start, start + pageSize).map(({ rate, place }) => {
-    const link = html`<a href="${listPath}/${fingerprint(rate)}">${place || t('Whole country')}</a>`
+    const link = textLink(`${listPath}/${fingerprint(rate)}`, place || t('Whole country'))
     return rateRow(shop, rate, link)
   })
   const searchField = searchInput(q, {

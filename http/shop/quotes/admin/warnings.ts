@@ -1,6 +1,5 @@
 /** Finds valid settings that a merchant probably does not mean. */
 
-import { html } from 'hono/html'
 import { type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { findShippingRates, type ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
@@ -9,6 +8,7 @@ import { findOtherMemberState } from '../../../../node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
 import { ascending } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { warningNotice } from '../../../core/ui/components.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -114,5 +114,5 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
 
 /** Renders warnings, or nothing if there are none. */
 export function warningsHtml(warnings: readonly string[]): Html[] {
-  return warnings.map((text) => html`<p class="notice warning">${text}</p>`)
+  return warnings.map(warningNotice)
 }

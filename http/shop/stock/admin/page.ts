@@ -12,7 +12,7 @@ import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { searchInput, filterTabs, searchForm, emptyState } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { notice, alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
+import { buttonLink, notice, alert, hidden, nextPageLink, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
@@ -78,7 +78,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   const states = listStates()
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
   const toolbar = html`<div class="toolbar">
-    <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
+    ${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
     <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
   </div>`
   const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
@@ -91,7 +91,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
-      ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${t('First page')}</a>`}
+      ${cursor === undefined ? '' : textLink(`${path}${toQueryString(filter)}`, t('First page'))}
     </p>`
   return { title: t('Stock'), body, scripts: [stockScript] }
 }

@@ -13,6 +13,7 @@ import { computeCommandId } from '../../../core/routes/input.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
 import { describeError } from '../../../core/ui/admin-components.ts'
 import { emptyState } from '../../../core/ui/admin-lists.ts'
+import { textLink } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -62,8 +63,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     ${levels}
     <p>
       <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
-      <a href="${stockHref(handle)}">${t('Manage stock')}</a>
-      ${rest <= 0 ? '' : html`<small>${restText}</small>`}
+      ${textLink(stockHref(handle), t('Manage stock'))} ${rest <= 0 ? '' : html`<small>${restText}</small>`}
     </p>
   </section>`
 }

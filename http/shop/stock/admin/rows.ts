@@ -19,7 +19,7 @@ import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { hidden } from '../../../core/ui/components.ts'
+import { badge, hidden } from '../../../core/ui/components.ts'
 import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
@@ -152,8 +152,8 @@ export function withConflicts(
 /** Renders a badge for stock that needs attention, or nothing. */
 export function stockBadge(level: StockLevel | null): Html | '' {
   if (level === null || level.quantity > lowQuantityMax) return ''
-  if (!canSell(level)) return html`<span class="badge sold-out">${t('Sold out')}</span>`
-  return html`<span class="badge low">${level.quantity < 0 ? t('Oversold') : t('Low')}</span>`
+  if (!canSell(level)) return badge(t('Sold out'), 'sold-out')
+  return badge(level.quantity < 0 ? t('Oversold') : t('Low'), 'low')
 }
 
 type TableOptions = {
@@ -184,8 +184,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
   return html`<tr>
     <th scope="row">
       ${options.name?.(row) ?? productLink(handle, title)}
-      ${showsStatus ? html`<span class="badge">${formatProductStatus(status)}</span>` : ''}
-      ${stockBadge(level)}
+      ${showsStatus ? badge(formatProductStatus(status)) : ''} ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}
     </th>

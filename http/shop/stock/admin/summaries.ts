@@ -6,7 +6,7 @@ import { canSell, stockChangesMax, type StockLevel } from '../../../../node/shop
 import { sumBy } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -44,7 +44,7 @@ export async function listStockCells({ node }: AppContext, products: readonly Pr
   return products.map(({ handle, variants }) =>
     variants.every(({ id }) => levels.has(id))
       ? totalHtml(variants.map(({ id }) => levels.get(id) ?? null))
-      : html`<a href="${stockHref(handle)}">${t('Manage stock')}</a>`,
+      : textLink(stockHref(handle), t('Manage stock')),
   )
 }
 
@@ -57,11 +57,11 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
   if (active.length === 0 && isComplete) return ''
   const rows = active
     .slice(0, soldOutShown)
-    .map(({ handle, title, sku }) => [html`<a href="${stockHref(handle)}">${title}</a><small>${sku}</small>`])
+    .map(({ handle, title, sku }) => [html`${textLink(stockHref(handle), title)}<small>${sku}</small>`])
   const count = isComplete
     ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
     : t('View all')
-  const link = html`<a href="/admin/stock?state=sold-out">${count}</a>`
+  const link = textLink('/admin/stock?state=sold-out', count)
   return html`<section class="box">
     <h2>${t('Sold out')} <small>${link}</small></h2>
     ${table('list', [], rows)}

@@ -20,7 +20,16 @@ import { problemKinds } from '../../../../core/routes/problems.ts'
 import { breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../../core/ui/assets/sources.ts'
-import { notice, alert, hidden, table, itemList } from '../../../../core/ui/components.ts'
+import {
+  badge,
+  buttonLink,
+  notice,
+  alert,
+  hidden,
+  table,
+  itemList,
+  textLink,
+} from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '../../../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
@@ -96,7 +105,7 @@ function savedHref(handle: Handle): string {
 async function editView(visit: AdminVisit, product: Product, state: FormState, isSaved = false) {
   const { shop } = visit
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const link = html`<a href="${productPath(handle)}">${t('View in shop')}</a>`
+  const link = textLink(productPath(handle), t('View in shop'))
   const [sections, history] = await Promise.all([
     Promise.all((state.sections ?? readSections(visit, {})).map(({ render }) => render(product))),
     productHistory(shop, handle, catalogVersion),
@@ -104,14 +113,13 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
   const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
   const body = html`${backToList()}
     <header class="page-head">
-      <h1>${title} <span class="badge ${status}">${formatProductStatus(status)}</span></h1>
+      <h1>${title} ${badge(formatProductStatus(status), status)}</h1>
       <div class="toolbar">
         <span
           >${status === 'active' ? link : ''}
           <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
         >
-        <a role="button" class="needs-write secondary outline" href="${duplicateHref}">${t('Duplicate')}</a>
-        ${deleteForm(product)}
+        ${buttonLink(duplicateHref, t('Duplicate'), 'needs-write secondary outline')} ${deleteForm(product)}
       </div>
     </header>
     ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}

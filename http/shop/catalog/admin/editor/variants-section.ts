@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { exceedsPriorPrice, variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { emptyState } from '../../../../core/ui/admin-lists.ts'
-import { notice, hidden } from '../../../../core/ui/components.ts'
+import { notice, hidden, textLink } from '../../../../core/ui/components.ts'
 import {
   type Errors,
   type Field,
@@ -266,7 +266,7 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
   if (pagesCount === 1) return ''
   const turn = (to: number, text: string): Html | '' => {
     if (to < 1 || to > pagesCount) return ''
-    const link = html`<a href="${action}?page=${to}#variants">${text}</a>`
+    const link = textLink(`${action}?page=${to}#variants`, text)
     return canWrite ? stepButton(`${action}#variants`, `page.${to}`, text) : link
   }
   const first = (page - 1) * pageLength

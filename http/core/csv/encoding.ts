@@ -4,6 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer'
+import { readPrefix } from '../../../node/util/streams.ts'
 
 /** Reads a file from its start. It can be called repeatedly. */
 export type ByteSource = () => AsyncIterable<Buffer>
@@ -25,14 +26,7 @@ const wordSizeBytesMax = 100
 
 /** Returns the start of a file. */
 export async function readHead(read: ByteSource): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let sizeBytes = 0
-  for await (const chunk of read()) {
-    chunks.push(chunk)
-    sizeBytes += chunk.length
-    if (sizeBytes >= headSizeBytes) break
-  }
-  return Buffer.concat(chunks).subarray(0, headSizeBytes)
+  return await readPrefix(read(), headSizeBytes)
 }
 
 /**

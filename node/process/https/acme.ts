@@ -11,8 +11,9 @@ import {
   type OrderFailure,
   type RenewalInfo,
 } from '../../ops/certificates/port.ts'
+import { readAtMost } from '../../util/streams.ts'
 import { exponentialDelayMs } from '../../util/timing.ts'
-import { describeError, withDeadline } from '../network/http-client.ts'
+import { describeError, parseRetryAfterMs, withDeadline } from '../network/http-client.ts'
 import { getCertificateId, parseCertificate } from './certificate.ts'
 
 /** The largest response is a chain, which has about 4 kB. */
@@ -42,21 +43,9 @@ function generateKey() {
   return { key: privateKey.export({ type: 'pkcs8', format: 'pem' }), thumbprint }
 }
 
-/**
- * Parses Retry-After, in seconds or as a date (RFC 9110, section 10.2.3). Returns 0 if it is absent or
- * invalid.
- */
-function parseRetryAfterMs(text: string): number {
-  const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now()
-  return delayMs > 0 ? Math.min(delayMs, Number.MAX_SAFE_INTEGER) : 0
-}
-
 async function readText({ body }: Response): Promise<string> {
-  let bytes = Buffer.alloc(0)
-  for await (const chunk of body ?? []) {
-    bytes = Buffer.concat([bytes, chunk])
-    if (bytes.length > responseSizeBytesMax) throw new Error('the response of the CA is too large')
-  }
+  const bytes = await readAtMost(body ?? [], responseSizeBytesMax)
+  if (bytes === null) throw new Error('the response of the CA is too large')
   return bytes.toString()
 }
 

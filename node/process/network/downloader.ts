@@ -3,11 +3,13 @@
 import type { IncomingMessage } from 'node:http'
 import type { Download, DownloadResult } from '../../shop/remote-images/port.ts'
 import { withValues, type Message } from '../../util/message.ts'
+import { readAtMost } from '../../util/streams.ts'
 import {
   DeadlineError,
   ForbiddenAddressError,
   createSender,
   describeError,
+  parseRetryAfterMs,
   withDeadline,
   type ResolveHost,
   type Send,
@@ -30,12 +32,6 @@ function refused(reason: Message): DownloadResult {
   return { kind: 'refused', reason }
 }
 
-/** Parses a Retry-After header, which holds seconds or a date. Returns 0 if it is missing or invalid. */
-function parseRetryAfterMs(value = ''): number {
-  const delayMs = /^\d+$/.test(value) ? Number(value) * 1_000 : Date.parse(value) - Date.now()
-  return delayMs > 0 ? delayMs : 0
-}
-
 /**
  * Where the policy forbids plain HTTP, requests the same URL by HTTPS, as browsers do for the images of a
  * secure page.
@@ -56,14 +52,8 @@ async function get(send: Send, url: URL, signal: AbortSignal): Promise<IncomingM
 async function readBody(response: IncomingMessage, sizeBytesMax: number): Promise<DownloadResult> {
   const tooLarge = refused(withValues('it is larger than {size} MB', { size: sizeBytesMax / 2 ** 20 }))
   if (Number(response.headers['content-length']) > sizeBytesMax) return tooLarge
-  const chunks: Buffer[] = []
-  let sizeBytes = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    sizeBytes += chunk.length
-    if (sizeBytes > sizeBytesMax) return tooLarge
-    chunks.push(chunk)
-  }
-  return { kind: 'body', bytes: Buffer.concat(chunks) }
+  const bytes = await readAtMost(response, sizeBytesMax)
+  return bytes === null ? tooLarge : { kind: 'body', bytes }
 }
 
 /** Returns a function that downloads a URL. `toPrivate` allows private addresses. */

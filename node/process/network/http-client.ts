@@ -16,6 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
 import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '../../shop/webhooks/port.ts'
 import { formatMessage, withValues, type Message } from '../../util/message.ts'
+import { readPrefix } from '../../util/streams.ts'
 
 /** Only this much of a response body is read, for diagnostics. */
 const responseSizeBytesMax = 1_024
@@ -197,14 +198,7 @@ async function sendRequest(begin: () => ClientRequest, body: string): Promise<In
 
 /** Reads up to `responseSizeBytesMax` of the body. A longer body closes the connection. */
 export async function readBodyPrefix(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let sizeBytes = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk)
-    sizeBytes += chunk.length
-    if (sizeBytes >= responseSizeBytesMax) break
-  }
-  return Buffer.concat(chunks).subarray(0, responseSizeBytesMax).toString()
+  return (await readPrefix(response, responseSizeBytesMax)).toString()
 }
 
 /** The error with which `withDeadline` rejects. */
@@ -225,4 +219,13 @@ export class DeadlineError extends Error {
 export function describeError(error: unknown): string {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error
   return first instanceof Error ? first.message : String(first)
+}
+
+/**
+ * Parses a Retry-After header, which holds seconds or a date (RFC 9110, section 10.2.3). Returns 0 if the
+ * header is missing or invalid.
+ */
+export function parseRetryAfterMs(text = ''): number {
+  const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now()
+  return delayMs > 0 ? Math.min(delayMs, Number.MAX_SAFE_INTEGER) : 0
 }

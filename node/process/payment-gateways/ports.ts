@@ -6,6 +6,7 @@ import type { GatewayDefinition, GatewayHost, GatewayRequest } from '../../shop/
 import { findDefinitionProblem, GuardedGateway, type GatewayEnvironment } from '../../shop/payments/guard.ts'
 import { getFailure, type GatewayPort } from '../../shop/payments/port.ts'
 import { initialCurrency } from '../../util/currencies.ts'
+import { readAtMost } from '../../util/streams.ts'
 import { UsageError } from '../flags/command-line.ts'
 import type { GatewayFlags } from '../flags/gateway-flags.ts'
 import { systemClock } from '../runtime/system.ts'
@@ -33,14 +34,9 @@ export function listBuiltInGateways(flags: GatewayFlags): GatewayDefinition[] {
 async function fetchBounded(url: string, { method = 'GET', headers = {}, body }: GatewayRequest) {
   const signal = AbortSignal.timeout(fetchTimeoutMs)
   const response = await fetch(url, { method, headers, body: body ?? null, redirect: 'manual', signal })
-  const chunks: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    sizeBytes += chunk.length
-    if (sizeBytes > responseSizeBytesMax) throw new Error('the response is too large')
-    chunks.push(chunk)
-  }
-  return { status: response.status, text: Buffer.concat(chunks).toString() }
+  const bytes = await readAtMost(response.body ?? [], responseSizeBytesMax)
+  if (bytes === null) throw new Error('the response is too large')
+  return { status: response.status, text: bytes.toString() }
 }
 
 /** Returns the ports of gateways. `readSecrets` returns the current result of `readGatewaySecrets`. */

@@ -91,7 +91,7 @@ export const logMutants: readonly Mutant[] = [
   {
     name: 'rows are computed on an old state',
     scenario: overlappingBatches,
-    violation: /P7: version \d+ at n\d has another digest|catalog digest mismatch/,
+    violation: /P7: the rows of n\d are not those of version/,
     apply: () =>
       mutate(Evaluator.prototype, 'readUnapplied', (readUnapplied, log) => {
         const unapplied = readUnapplied(log)

@@ -36,8 +36,8 @@ export type Upload = {
   readonly deletesVariants?: boolean
   /** Leaves images at other hosts linked, instead of copying them. */
   readonly linksImages?: boolean
-  /** How a CSV file is read, as the API's `kind` and `columns`. */
-  readonly choice?: { readonly kind: string | null; readonly columns: string | null }
+  /** How a CSV file is read, as the API's `kind`, `columns`, `consent` and `wording`. */
+  readonly choice?: { readonly [name: string]: string | null }
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null
 }

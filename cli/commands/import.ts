@@ -105,7 +105,7 @@ async function describeCopying(client: ClusterClient): Promise<string[]> {
 
 /** `souk import`: imports a CSV or JSON Lines file. */
 export const command = defineCommand({
-  summary: 'import products, stock, customers or redirects from a file',
+  summary: 'import products, stock, customers, redirects or subscribers from a file',
   details:
     'FILE is a CSV export of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
     'Products and variants that are not in it are unchanged. ' +
@@ -118,7 +118,7 @@ export const command = defineCommand({
     format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)', optional: true },
     kind: {
       value: 'KIND',
-      help: 'products, woocommerce, customers or redirects (default: from the columns)',
+      help: 'products, woocommerce, customers, redirects or subscribers (default: from the columns)',
       optional: true,
     },
     columns: {
@@ -126,6 +126,8 @@ export const command = defineCommand({
       help: 'columns with other titles, as in sku=Nr,price=3',
       optional: true,
     },
+    consent: { value: 'agreed|left|by-column', help: 'who is in a file of subscribers', optional: true },
+    wording: { value: 'TEXT', help: 'how those subscribers have agreed', optional: true },
     'dry-run': { help: 'show what would change, without changing it' },
     'delete-variants': { help: 'delete the variants of its products that the file does not name' },
     'link-images': { help: 'leave images at other hosts linked, instead of copying them' },
@@ -139,7 +141,7 @@ export const command = defineCommand({
       isDryRun: flags.dryRun,
       deletesVariants: flags.deleteVariants,
       linksImages: flags.linkImages,
-      choice: { kind: flags.kind, columns: flags.columns },
+      choice: { kind: flags.kind, columns: flags.columns, consent: flags.consent, wording: flags.wording },
       by: flags.by,
     }
     const client = ClusterClient.fromFlags(flags)

@@ -23,7 +23,7 @@ function wantsAsync(context: Context): boolean {
 export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
-      'Import products, stock, customers or redirects from the CSV of Shopify or WooCommerce, ' +
+      'Import products, stock, customers, redirects or subscribers from CSV, as of Shopify or WooCommerce, ' +
       'or products from JSON Lines. A retry with the same Idempotency-Key resumes the import',
     uploadSizeBytesMax: importSizeBytesMax,
     query: importQuery,

@@ -6,14 +6,22 @@ import { catalogFeature } from '../catalog/feature.ts'
 import { dashboardFeature } from '../dashboard/feature.ts'
 import { redirectsFeature } from '../redirects/feature.ts'
 import { remoteImagesFeature } from '../remote-images/feature.ts'
+import { subscribersFeature } from '../subscribers/feature.ts'
 import { importPages, importScript } from './admin/pages.ts'
 import { importProblems } from './admin/problems.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
 
-/** The import of products, stock, customers and redirects, and the export of products. */
+/** The import of products, stock, customers, redirects and subscribers, and the export of products. */
 export const importsFeature = defineFeature({
-  needs: [addressesFeature, catalogFeature, dashboardFeature, redirectsFeature, remoteImagesFeature],
+  needs: [
+    addressesFeature,
+    catalogFeature,
+    dashboardFeature,
+    redirectsFeature,
+    remoteImagesFeature,
+    subscribersFeature,
+  ],
   routes: [importRoutes, importPages],
   menu: [
     {

@@ -12,8 +12,15 @@ import { applyChoice } from './kinds.ts'
 import { openCustomers } from './lists/customers.ts'
 import { importList, writeItems, type ListReader } from './lists/list.ts'
 import { createRedirectWriter, openRedirects } from './lists/redirects.ts'
+import { openSubscribers } from './lists/subscribers.ts'
 import { spoolChanges, type ImportSource } from './read.ts'
-import { type ColumnChoice, type ImportReport, type ImportJob, importQuery } from './schemas.ts'
+import {
+  type ColumnChoice,
+  columnChoiceSchema,
+  type ImportReport,
+  type ImportJob,
+  importQuery,
+} from './schemas.ts'
 import { Spool } from './spool.ts'
 
 type ImportOptions = z.output<typeof importQuery> &
@@ -64,12 +71,14 @@ export async function receiveImport(
       ...(dryRun && options.retainsFile === true && { next }),
     }
   }
-  return createTask(options, { kind: options.kind, columns: options.columns }, options.dryRun)
+  return createTask(options, columnChoiceSchema.parse(options), options.dryRun)
 }
 
 type Upload = Pick<ImportSource, 'file' | 'deletesVariants'> &
   Pick<ImportJob, 'type'> & { readonly choice: ColumnChoice }
 type OnProgress = Parameters<ImportTask['run']>[0]
+
+const listOpeners = { customers: openCustomers, redirects: openRedirects, subscribers: openSubscribers }
 
 async function importFile(
   shop: AppContext,
@@ -83,9 +92,9 @@ async function importFile(
   const csv = chosen && { ...opened, header: chosen.header }
   const kind = chosen?.columns.kind ?? 'products'
   if (chosen !== null) onProgress({ columns: chosen.columns })
-  const openList = kind === 'customers' ? openCustomers : kind === 'redirects' ? openRedirects : null
-  const list = csv && openList && openList(shop, csv.header, options, tally)
-  if (csv !== null) warnOfDialect(csv, tally, list?.kind !== 'customers')
+  const isList = csv !== null && kind !== 'products' && kind !== 'woocommerce'
+  const list = isList ? listOpeners[kind](shop, csv.header, { ...options, ...choice }, tally) : null
+  if (csv !== null) warnOfDialect(csv, tally, kind !== 'customers' && kind !== 'subscribers')
   const report = (read: number, isRead: boolean): void =>
     onProgress({
       ...tally.counts,

@@ -8,6 +8,7 @@ import { shopifyFields } from './formats/shopify-columns.ts'
 import { isWooCommerce, translateWooHeader, wooFields } from './formats/woocommerce-columns.ts'
 import { customerFields, isOfCustomers } from './lists/customers.ts'
 import { isOfRedirects, nameRedirectColumns, redirectFields } from './lists/redirects.ts'
+import { beginsWithAddress, nameSubscriberColumns, subscriberFields } from './lists/subscribers.ts'
 import type { ColumnChoice, FileKind, ImportJob } from './schemas.ts'
 
 type Kind = {
@@ -32,6 +33,12 @@ export const fileKinds: { readonly [name in FileKind]: Kind } = {
     fields: redirectFields,
     translate: nameRedirectColumns,
     matches: isOfRedirects,
+  },
+  subscribers: {
+    label: msg('Mailing list'),
+    fields: subscriberFields,
+    translate: nameSubscriberColumns,
+    matches: beginsWithAddress,
   },
   products: {
     label: msg('Products, prices or stock'),
@@ -64,5 +71,8 @@ export function applyChoice(
   const { translate, fields: fixed } = fileKinds[kind]
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
   const header = chooseColumns(translate?.(given) ?? given, fields, choice.columns)
-  return { header, columns: { kind, ...mapColumns(header, fields) } }
+  const map = mapColumns(header, fields)
+  // Every role can read a job, so leave out a first line that has personal data instead of titles.
+  if (beginsWithAddress(given)) map.titles.fill('')
+  return { header, columns: { ...map, kind, consent: choice.consent, wording: choice.wording } }
 }

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { wordingLengthMax } from '../../../node/shop/subscribers/subscriber.ts'
 import { formatMessage, type Message } from '../../../node/util/message.ts'
 import { createColumnsSchema } from '../../core/csv/columns.ts'
 import type { Problem } from '../../core/routes/problems.ts'
@@ -6,14 +7,29 @@ import { dryRunQuery, flagSchema } from '../../core/routes/request-schemas.ts'
 import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '../catalog/response-schemas.ts'
 
-const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects'])
+const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
 /** How a CSV file is read. `products` has one row for each variant, as at Shopify. */
 export type FileKind = z.output<typeof fileKindField>
 
-/** What staff choose for a CSV file whose titles Souk does not know. */
+/** What staff say about a file of subscribers. */
+const consentFields = {
+  consent: z
+    .enum(['agreed', 'left', 'by-column'])
+    .optional()
+    .describe('Required for subscribers: everybody in the file has agreed, or has left, or its columns tell'),
+  wording: z
+    .string()
+    .trim()
+    .max(wordingLengthMax)
+    .optional()
+    .describe('How these people have agreed. Required if the file subscribes anybody'),
+}
+
+/** What staff choose for a CSV file whose titles Souk does not know, or that has subscribers. */
 export const columnChoiceSchema = z.object({
   kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
+  ...consentFields,
 })
 /** The kind and the columns that staff have chosen. */
 export type ColumnChoice = z.output<typeof columnChoiceSchema>
@@ -30,7 +46,7 @@ export const importQuery = dryRunQuery.extend({
 })
 
 const kindField = z
-  .enum(['customers', 'redirects'])
+  .enum(['customers', 'redirects', 'subscribers'])
   .optional()
   .describe('What the file has. Absent for products and stock')
 
@@ -49,7 +65,7 @@ const importWarningSchema = responseObject('ImportWarning', {
   count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
   products: z
     .array(z.object({ handle: z.string(), line: z.int() }))
-    .describe('The first of them. Customers and redirects have an empty `handle`'),
+    .describe('The first of them. Other kinds of files have an empty `handle`'),
 })
 /** Something in an import that arrived with less than the file has, or was read on an assumption. */
 export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
@@ -57,8 +73,8 @@ export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'
 /** The response schema of a finished import. */
 export const importResponse = responseObject('ImportAnswer', {
   kind: kindField,
-  created: z.int(),
-  updated: z.int(),
+  created: z.int().describe('For subscribers: the addresses that are subscribed'),
+  updated: z.int().describe('For subscribers: the addresses that are unsubscribed'),
   unchanged: z.int(),
   rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
   variantsKept: z
@@ -148,6 +164,7 @@ export const importJobResponse = responseObject('Import', {
       kind: fileKindField,
       titles: z.array(z.string()).describe('Of the first 300 columns'),
       fields: z.record(z.string(), z.int()).describe('The column of each field that has one, from 1'),
+      ...consentFields,
     })
     .optional()
     .describe('How a CSV file is read. Absent in the list of imports'),

@@ -19,7 +19,6 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { getWording, isListOffered } from './actions.ts'
 import { listSubscribers, subscribersQuery } from './api.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
-import { importPages } from './import-pages.ts'
 import { mailingListSetting } from './schemas.ts'
 
 const path = '/admin/subscribers'
@@ -101,7 +100,6 @@ export const adminSubscriberPages = [
   adminPage('customers:read').get(`${path}/export`, (visit) =>
     exportSubscribers(visit, check(exportQuery, visit.context.req.query(), 'query').status),
   ),
-  ...importPages,
   adminPage('customers:write').post(`${path}/:id/unsubscribe`, async ({ shop, context }) => {
     await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? '')
     return seeOther(shop, `${path}?done=left`)

@@ -44,11 +44,8 @@ export async function listSubscribers({ node }: AppContext, query: z.output<type
   return { items, next: next === null ? null : String(next) }
 }
 
-/** What staff say about the consent of the addresses that they import. */
-export const wordingField = z.string().trim().min(1).max(wordingLengthMax)
-
 const importBody = requestObject('SubscriberImport', {
-  wording: wordingField.describe('How these people have agreed'),
+  wording: z.string().trim().min(1).max(wordingLengthMax).describe('How these people have agreed'),
   subscribers: z
     .array(
       z.strictObject({

@@ -37,7 +37,14 @@ export const importPreviewedRpc = rpc('import-previewed', {
     id: text().max(100),
     by: text().max(200),
     role: text().max(40),
-    choice: z.object({ kind: text().max(40).optional(), columns: text().max(2_000).optional() }).optional(),
+    choice: z
+      .object({
+        kind: text().max(40).optional(),
+        columns: text().max(2_000).optional(),
+        consent: text().max(40).optional(),
+        wording: text().max(2_000).optional(),
+      })
+      .optional(),
   }),
   /** `id` is the new job's id, or null if the member does not have the file. */
   response: z.object({ id: text().max(100).nullable() }),

@@ -24,7 +24,6 @@ import {
   subscriberIdSchema,
   subscriberQuerySchema,
   subscriberSchema,
-  subscribersPerPageMax,
   toLinkToken,
   type ImportedAddress,
   type LinkKind,
@@ -148,17 +147,21 @@ export class SubscriberService {
     await this.#context.log.submit(unsubscribe, { id })
   }
 
-  /** Imports addresses in batches, and counts the outcomes. A retry after a failure imports the rest. */
+  /**
+   * Imports up to `subscribersPerPageMax` addresses in one command, and returns the outcome of each.
+   * Repeating it changes nothing.
+   */
+  async importBatch(batch: readonly ImportedAddress[], wording: string): Promise<ImportOutcome[]> {
+    const addresses = batch.map((one) => ({ ...one, ...this.#toAddress(one.email) }))
+    return await this.#context.log.submit(importSubscribers, { wording, addresses })
+  }
+
+  /** Like `importBatch`, for addresses that may occur in both states. Returns the count of each outcome. */
   async import(all: readonly ImportedAddress[], wording: string): Promise<Record<ImportOutcome, number>> {
     const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
     // Those who left come first, so that an address in both states is never subscribed, even for a moment.
     const sorted = all.toSorted((one, other) => Number(one.isSubscribed) - Number(other.isSubscribed))
-    for (let start = 0; start < sorted.length; start += subscribersPerPageMax) {
-      const batch = sorted.slice(start, start + subscribersPerPageMax)
-      const addresses = batch.map((one) => ({ ...one, ...this.#toAddress(one.email) }))
-      for (const outcome of await this.#context.log.submit(importSubscribers, { wording, addresses }))
-        counts[outcome] += 1
-    }
+    for (const outcome of await this.importBatch(sorted, wording)) counts[outcome] += 1
     return counts
   }
 

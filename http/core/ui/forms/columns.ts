@@ -9,7 +9,7 @@ import { field, type Choice, type FormValues } from './fields.ts'
 const prefix = 'column.'
 
 /** Renders a list of the file's columns. `chosen` is counted from 1. */
-export function columnSelect(name: string, label: string, titles: readonly string[], chosen?: number): Html {
+function columnSelect(name: string, label: string, titles: readonly string[], chosen?: number): Html {
   const choices = titles.map((title, at): Choice => [String(at + 1), `${at + 1}${title && `: ${title}`}`])
   const column = String(chosen ?? '')
   const beyond: Choice[] = Number(column) > titles.length ? [[column, column]] : []

@@ -1,17 +1,18 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
+import { wordingLengthMax } from '../../../../node/shop/subscribers/subscriber.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '../../../core/routes/page.ts'
 import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
-import { relativeTime, toSentence } from '../../../core/ui/admin-components.ts'
+import { breadcrumb, relativeTime, toSentence } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, buttonLink, hidden, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
-import { disclosure, field, type Content } from '../../../core/ui/forms/fields.ts'
+import { disclosure, field, type Choice, type Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -21,7 +22,7 @@ import { receiveImport } from '../import.ts'
 import { getImportJobs } from '../jobs.ts'
 import { fileKinds } from '../kinds.ts'
 import { importFormSizeBytesMax } from '../limits.ts'
-import { columnChoiceSchema, type ImportJob, importQuery } from '../schemas.ts'
+import { columnChoiceSchema, type ColumnChoice, type ImportJob, importQuery } from '../schemas.ts'
 import { reportHtml, titledTable } from './report.ts'
 
 /** The script of the import page. */
@@ -65,6 +66,39 @@ function fileForm(): Html {
   </form>`
 }
 
+/** Renders the questions about a file of subscribers. No answer is preselected. */
+function consentFields({ consent, wording = '' }: ColumnChoice): Html {
+  const choices: Choice[] = [
+    ['', t('Choose…')],
+    ['agreed', t('Only people who agreed')],
+    ['left', t('Only people who left')],
+    ['by-column', t('It depends on a column')],
+  ]
+  const form = { typed: { consent: consent ?? '', wording }, optional: '' }
+  return html`${field(form, { name: 'consent', label: t('Who is in this file?'), choices })}
+  ${field(form, {
+    name: 'wording',
+    label: t('How they agreed'),
+    hint: t('Stored with each address, such as “Form in our old shop, confirmed by email”.'),
+    lengthMax: wordingLengthMax,
+    isOptional: true,
+  })}`
+}
+
+/** Renders the upload of a file for the mailing list. Its preview is that of any other import. */
+function subscribersView(): View {
+  const title = t('Import subscribers')
+  const body = html`${breadcrumb('/admin/subscribers', t('Mailing list'))} ${pageHead(title)}
+    <form method="post" action="${path}" enctype="multipart/form-data" class="box needs-write">
+      ${hidden({ key: randomUUID(), dryRun: 'true', kind: 'subscribers' })}
+      <p>${t('An import sends no email, and whoever has unsubscribed stays so. You see a preview first.')}</p>
+      <label>${t('CSV file')} <input type="file" name="file" required /></label>
+      ${consentFields({})}
+      <button>${t('Preview import')}</button>
+    </form>`
+  return { title, body }
+}
+
 const importFields = importQuery.extend({ file: z.instanceof(File), key: keyField })
 /** An upload may exceed the file size limit, by its multipart boundaries and its other fields. */
 const uploadSizeBytesMax = importFormSizeBytesMax + 8_192
@@ -97,12 +131,22 @@ const listTexts = {
     created: msg('{count, plural, one {# customer} other {# customers}} created'),
     confirm: msg('Import {count, plural, one {# customer} other {# customers}}'),
     list: msg('Customers'),
+    caution: msg('Nobody gets an email. An import can’t be undone, except by erasing each customer.'),
   },
   redirects: {
     toCreate: msg('{count, plural, one {# redirect} other {# redirects}} to create'),
     created: msg('{count, plural, one {# redirect} other {# redirects}} created'),
     confirm: msg('Import {count, plural, one {# redirect} other {# redirects}}'),
     list: msg('Redirects'),
+  },
+  subscribers: {
+    toCreate: msg('{count, number} to subscribe'),
+    created: msg('{count, number} subscribed'),
+    toUpdate: msg('{count, number} to unsubscribe'),
+    updated: msg('{count, number} unsubscribed'),
+    confirm: msg('Import this file'),
+    list: msg('Mailing list'),
+    caution: msg('You can’t undo unsubscribing. Only the people themselves can subscribe again.'),
   },
 }
 
@@ -111,7 +155,9 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
   const createdKey = dryRun ? 'toCreate' : 'created'
   const parts = [
     t(kind ? listTexts[kind][createdKey] : texts.created, { count: created }),
-    t(texts.updated, { count: updated }),
+    t(kind === 'subscribers' ? listTexts[kind][dryRun ? 'toUpdate' : 'updated'] : texts.updated, {
+      count: updated,
+    }),
     t('{count, number} unchanged', { count: unchanged }),
   ]
   const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated } = answer ?? {}
@@ -145,12 +191,10 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   const label = kind
     ? t(listTexts[kind].confirm, { count })
     : t('Import {count, plural, one {# product} other {# products}}', { count })
-  const caution = t('Nobody gets an email. An import can’t be undone, except by erasing each customer.')
-  const customersNote = kind === 'customers' ? html`<small>${caution}</small>` : ''
+  const caution = kind && kind !== 'redirects' ? html`<small>${t(listTexts[kind].caution)}</small>` : ''
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
     <button>${label}</button>
-    ${customersNote}
-    ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
+    ${caution} ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
     ${textLink(path, t('Choose another file'))}
   </form>`
 }
@@ -165,7 +209,8 @@ function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewe
       <button class="secondary">${t('Change kind')}</button>
     </form>
     <form method="post" action="${importHref(id)}" class="columns-form needs-write">
-      ${hidden({ kind })} ${columnSelects(fileKinds[kind].fields, columns)}
+      ${hidden({ kind })} ${kind === 'subscribers' ? consentFields(columns) : ''}
+      ${columnSelects(fileKinds[kind].fields, columns)}
       <button class="secondary">${t('Update preview')}</button>
     </form>`
   return html`<div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`
@@ -218,6 +263,7 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
+  adminPage('customers:write').get('/admin/subscribers/import', subscribersView),
   adminPage('catalog:write').post(path, { uploadSizeBytesMax }, async ({ shop, context, staff }) => {
     const receive = async () => {
       const { file, ...fields } = check(
@@ -239,8 +285,8 @@ export const importPages = [
     const preview = context.req.param('id') ?? ''
     const jobs = getImportJobs(shop)
     const form = await readForm(context)
-    const chosen = { kind: form['kind'], columns: readColumnSelects(form) }
-    const choice = chosen.kind === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
+    const chosen = { ...form, columns: readColumnSelects(form) }
+    const choice = form['kind'] === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
     const importer = { by: staff.name, role: staff.role }
     const start = async () =>
       seeOther(shop, importHref(await jobs.importPreviewed(preview, importer, choice)))

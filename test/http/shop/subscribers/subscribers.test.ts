@@ -6,7 +6,6 @@ import { mailRunSetting } from '../../../../node/shop/mail/mail.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { createKey } from '../../staff.ts'
 import { mailingShop, readMails } from '../mail/mailbox.ts'
 
@@ -25,29 +24,6 @@ async function setUp(): Promise<TestNode> {
   await switchListOn(app)
   return app
 }
-
-async function postImport(app: TestNode, fields: { [name: string]: string | File }) {
-  const form = new FormData()
-  for (const [name, value] of Object.entries(fields)) form.set(name, value)
-  const encoded = new Response(form)
-  const { text } = await fetchFrom(app, '/admin/subscribers/import', {
-    headers: (await AdminClient.at(app)).headers(),
-    type: encoded.headers.get('content-type')!,
-    body: new Uint8Array(await encoded.arrayBuffer()),
-  })
-  const shown = /name="shown" value="([^"]*)"/.exec(text)?.[1]?.replaceAll('&quot;', '"') ?? ''
-  return {
-    text: text.replaceAll(/<[^>]+>/g, ' ').replaceAll(/\s+/g, ' '),
-    /** Presses the button that imports, or else the one that updates the preview. */
-    send: (changes = {}) =>
-      postImport(app, { ...readFormFields(text, 'subscriber-import'), shown, ...changes }),
-  }
-}
-
-const preview = (app: TestNode, csv: string, kind = 'by-column') =>
-  postImport(app, { file: new File([csv], 'list.csv'), kind })
-const upload = async (app: TestNode, csv: string, kind?: string) =>
-  (await (await preview(app, csv, kind)).send({ wording: 'Old shop' })).text
 
 test('cached pages offer the list only while it is on and mail works', async () => {
   const app = await mailingShop()
@@ -114,76 +90,12 @@ test('the checkout’s box is unchecked, and its request neither delays nor fail
   })
 })
 
-test('an import takes only consent, and an old export resubscribes nobody', async () => {
-  const app = await setUp()
-  const shopify = `Email,Accepts Email Marketing\n${email},yes\nbob@example.org,no\nnobody,yes\n`
-  expect(await upload(app, shopify)).toMatch(/Subscribed 1 .* Skipped 2 .* cells: 4 .* nor unsubscribe: 3 /)
-  const exported = (await readAdmin(app, 'subscribers/export')).text
-  expect(exported).toMatch(/^\W?email,/)
-  expect(await upload(app, `Email Address,UNSUB_TIME\n${email},2026-01-01 10:00\n`)).toContain(
-    'Unsubscribed 1',
-  )
-  expect(await upload(app, exported)).toContain('Left earlier, not subscribed 1')
-  expect(await upload(app, 'Name,City\nAda,London\n')).toContain('column of the email address')
-  expect(await readMails(app)).toEqual([])
-})
-
-test('staff choose the columns in a preview, and only what it has shown is imported', async () => {
-  const app = await setUp()
-  const first = await preview(app, `Mailadres;Toestemming\n${email};ja\nbob@example.org;nee\n`)
-  const second = await first.send({ 'column.email': '1' })
-  expect(second.text).toContain('Choose a status column')
-  const third = await second.send({ 'status.1': '2' })
-  expect(third.text).toMatch(/Choose the effect of each value.* ja 1 .* nee 1 /)
-  expect(third.text).not.toContain('Import this file')
-  const fourth = await third.send({ 'effect.2.1': 'subscribe', 'effect.2.2': 'subscribe' })
-  const fifth = await fourth.send({ 'effect.2.2': 'skip', wording: 'Old shop' })
-  expect(fifth.text).toMatch(/Nothing was imported.* To subscribe 1 .* Skipped 1/)
-  expect((await fifth.send({ kind: 'left' })).text).toContain('Nothing was imported')
-  expect((await fifth.send({ wording: ' ' })).text).toMatch(/say how these people agreed/i)
-  expect((await fifth.send({ 'status.2': '3' })).text).toContain('no such status column')
-  expect(await find(app)).toBeUndefined()
-  await fifth.send()
-  expect((await readAdmin(app, 'subscribers')).json['items']).toMatchObject([{ email, wording: 'Old shop' }])
-})
-
-test('staff must say who is in a file, and one of people who left needs no wording', async () => {
-  const app = await setUp()
-  const csv = `Email\n${email}\n`
-  expect((await preview(app, csv, '')).text).toMatch(/say who is in this file/i)
-  expect((await preview(app, '', 'left')).text).toContain('it is empty')
-  await upload(app, csv, 'agreed')
-  expect(await find(app)).toMatchObject({ status: 'subscribed' })
-  await (await preview(app, csv, 'left')).send()
-  expect(await find(app)).toMatchObject({ status: 'unsubscribed', wording: 'Old shop' })
-})
-
 test('an address that the API gets in both states is never announced as subscribed', async () => {
   const app = await setUp()
   const json = { wording, subscribers: [{ email }, { email, status: 'unsubscribed' }] }
   await fetchFrom(app, '/api/admin/subscribers/import', { headers: asAdmin, json })
   const { text } = await readAdmin(app, 'events?limit=100')
   expect(text.match(/subscriber\.\w+/g)).toEqual(['subscriber.unsubscribed'])
-})
-
-test('a preview counts each address once', async () => {
-  const rows = ['a@example.org,yes', 'A@example.org,yes', 'b@example.org,yes', 'b@example.org,unsubscribed']
-  const { text } = await preview(await setUp(), ['Email,Status', ...rows].join('\n'))
-  expect(text).toContain('To subscribe 1 To unsubscribe 1 Skipped 0')
-})
-
-test('a preview names the lines whose time of consent is unreadable', async () => {
-  const rows = ['a@example.org,2026-05-01 10:00:00', 'b@example.org,1/5/26', 'c@example.org,']
-  const { text } = await preview(await setUp(), ['Email,Confirmed At', ...rows].join('\n'), 'agreed')
-  expect(text).toMatch(/lose their time of consent.*: 3 /)
-})
-
-test('a campaign service’s file keeps the time of consent, and its own status counts', async () => {
-  const app = await setUp()
-  await upload(app, `Email Address,OPTIN_TIME,CONFIRM_TIME\n${email},,2024-03-05 14:22:01\n`, 'agreed')
-  expect(await find(app)).toMatchObject({ confirmedAt: '2024-03-05T14:22:01.000Z' })
-  await upload(app, `Email,Accepts Marketing,Email Marketing Consent\n${email},true,UNSUBSCRIBED\n`)
-  expect(await find(app)).toMatchObject({ status: 'unsubscribed' })
 })
 
 test('a role that only reads gets no link that unsubscribes, and no cell is a formula', async () => {

@@ -264,7 +264,11 @@ test('the admin imports what its last preview has shown, in the name of its auth
   const upload = new Request(`${app.url}/admin/import`, { method: 'POST', body, headers: clerk.headers() })
   const first = await finish(await app.app.fetch(upload))
   expect(first.text).toContain('0 to subscribe · 1 to unsubscribe')
-  const form = { ...readFormFields(first.text, 'columns-form'), consent: 'agreed', wording: 'Old shop' }
+  const form = {
+    ...readFormFields(first.text, 'columns-form needs-write'),
+    consent: 'agreed',
+    wording: 'Old shop',
+  }
   const second = await finish(await clerk.post(first.path, form, other))
   expect(second.text).toContain('1 to subscribe · 0 to unsubscribe')
   await finish(await clerk.post(second.path, {}, other))

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { essentialFeatures } from '../../http/features.ts'
+import { defineShop } from '../../node/modules.ts'
 import { fetchFrom, stockedShop } from '../fixtures/shop.ts'
 import { AdminClient, placeGuestOrder } from './admin-client.ts'
 
@@ -12,7 +13,7 @@ function listUrls(page: string, attribute: 'href' | 'action'): string[] {
 }
 
 test('no link and no form leads to a page of an optional feature', async () => {
-  const { app } = await stockedShop({ http: { features: essentialFeatures } })
+  const { app } = await stockedShop({ application: defineShop([]), http: { features: essentialFeatures } })
   const { id } = await placeGuestOrder(app, 'Ada')
   const clerk = await AdminClient.at(app)
 

@@ -52,8 +52,13 @@ const exceptions = [
   // Sorts less than one slice of orders.
   /FROM orders NOT INDEXED WHERE log_index IN \(SELECT value FROM json_each\(\?\)\) AND .* LIMIT \?$/,
 ]
-/** Clears the few rows that a new member has pulled, before it applies the log. */
-const unchecked = [`DELETE FROM "${unknownPart}"`]
+/** The statements whose table is only known at run time, each with the reason why it is bounded. */
+const unchecked = [
+  // Clears the few rows that a new member has pulled, before it applies the log.
+  `DELETE FROM "${unknownPart}"`,
+  // Reads the first row of a table that no module declares, while a file is opened.
+  `SELECT 1 FROM "${unknownPart}" LIMIT 1`,
+]
 
 async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   const account = {

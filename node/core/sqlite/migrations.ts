@@ -68,10 +68,35 @@ export function findNewerSchema(database: Database.Database, migrations: Migrati
     if (readableSince > known)
       return (
         `schema ${version} of module ${module} is newer than this release supports (${known}); ` +
-        'start a newer Souk'
+        `start a newer Souk${known === 0 ? ', or a build that has this module' : ''}`
       )
   }
   return null
+}
+
+/**
+ * Returns a refusal if the file has rows of a module that this program lacks, or else null. The program could
+ * not erase the personal data in those rows, or keep them consistent with its own. Empty tables are accepted,
+ * so that a node can go back to the previous release before an upgrade is finalized.
+ *
+ * @param knownTables The tables that the program's modules declare.
+ */
+export function findUnknownRows(
+  database: Database.Database,
+  migrations: Migrations,
+  knownTables: readonly string[],
+): string | null {
+  const missing = readRows(database).flatMap(({ module }) => (module in migrations ? [] : module))
+  if (missing.length === 0) return null
+  const sql = `SELECT name FROM sqlite_schema
+    WHERE type = 'table' AND name NOT GLOB 'sqlite_*' AND name NOT IN ('meta', 'migrations')`
+  const hasRows = (table: string) => database.prepare(`SELECT 1 FROM "${table}" LIMIT 1`).get() !== undefined
+  const tables = database.prepare<[], string>(sql).pluck().all()
+  const filled = tables.find((table) => !knownTables.includes(table) && hasRows(table))
+  return filled === undefined
+    ? null
+    : `table ${filled} has rows, but this program lacks the modules ${missing.join(', ')}; ` +
+        'use a release or a build of Souk that has them'
 }
 
 /**

@@ -142,7 +142,7 @@ export function createLayout(owners: readonly Owner[]): Layout {
   checkOwners(schemas.shop, Object.keys(tables))
   checkOwners(schemas.local, Object.keys(merge(owners, 'local table', ({ local }) => toSet(local?.tables))))
   return {
-    schemas,
+    schemas: { ...schemas, shop: { ...schemas.shop, knownTables: Object.keys(tables) } },
     tables,
     columns: readTableSchemas(schemas.shop),
     meta: normalize(merge(owners, 'meta key', (owner) => owner.meta)),

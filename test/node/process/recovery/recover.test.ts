@@ -238,7 +238,18 @@ describe('a voter that survived', () => {
     const before = openStores(directory, options())
     const forkEvent = before.shop.events.newest()
     const seller = { name: 'Shop', address: 'Street 1', taxId: 'DE1', note: '' }
+    const statement = { name: 'Ada', email: 'ada@example.org', order: 'my last one' }
     const more: CommandBody[] = [
+      // A withdrawal stores a copy of its order's number, which its module has to change too.
+      {
+        kind: 'withdrawal.receive',
+        id: orderId(9),
+        statement,
+        emailKey: statement.email,
+        order: orderId(2),
+        account: null,
+        periodDays: 14,
+      },
       { kind: 'checkout.configure', settings: { ...initialCheckoutSettings, country: 'DE', seller } },
       { kind: 'order.transition', order: orderId(2), to: 'paid', by: 'shop', reference: 'payment' },
     ]

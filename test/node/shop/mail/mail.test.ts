@@ -157,7 +157,7 @@ test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets d
   // dropped.
   await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
   await cluster.runFor(10_000)
-  expect(await settle()).toEqual(['bo', 'di'])
+  expect((await settle()).toSorted()).toEqual(['bo', 'di'])
 })
 
 test('a client at the hourly limits delays no confirmation, copy or password reset of another', async () => {
@@ -178,6 +178,19 @@ test('a client at the hourly limits delays no confirmation, copy or password res
     [spam[0]!, spam[1]!, placed].toSorted(),
   )
   expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(4)
+})
+
+test('a client at the hourly limit delays no other client’s request to subscribe', async () => {
+  const cluster = await switchOn(await stockedCluster(1))
+  const { settings, subscribers } = first(cluster).api
+  await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
+  const request = (email: string, client: string) =>
+    cluster.run(subscribers.request(email, { source: 'footer', wording: 'Yes', client }))
+  for (let count = 0; count < 5; count += 1) await request(`${count}@victim.test`, 'spammer')
+  await request('ada@sim.test', 'customer')
+  await cluster.runFor(20_000)
+  expect(received(cluster)).toHaveLength(1)
+  expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(2)
 })
 
 test('the merchant’s copies of withdrawals wait at the hourly limit', async () => {

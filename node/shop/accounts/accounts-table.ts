@@ -122,7 +122,7 @@ export class AccountTable {
   /** Returns the client that last requested a password reset for the account, if it is known. */
   getResetClient(id: UserId): string | null {
     const sql = 'SELECT reset_client AS client FROM accounts WHERE id = ?'
-    return this.#connection.one<{ client: string | null }>(sql, id)?.client ?? null
+    return this.#connection.oneValue<string>(sql, id)
   }
 
   /**
@@ -175,7 +175,7 @@ export class AccountTable {
   /** Returns the id of the account that this one has replaced, or null. */
   findPredecessor(id: UserId): UserId | null {
     const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
-    return this.#connection.one<{ user: UserId }>(sql, id)?.user ?? null
+    return this.#connection.oneValue<UserId>(sql, id)
   }
 
   isErased(id: UserId): boolean {

@@ -46,12 +46,12 @@ export class AddressTable {
   /** Returns the linked guest with the next higher id, the first one for null, or null after the last. */
   guestAfter(account: UserId, after: UserId | null): UserId | null {
     const sql = 'SELECT guest FROM linked_guests WHERE account = ? AND guest > ? ORDER BY guest LIMIT 1'
-    return this.#connection.one<{ guest: UserId }>(sql, account, after ?? '')?.guest ?? null
+    return this.#connection.oneValue<UserId>(sql, account, after ?? '')
   }
 
   /** Returns the account that a guest is linked to, or else the user itself. */
   findOwner(user: UserId): UserId {
     const sql = 'SELECT account FROM linked_guests WHERE guest = ?'
-    return this.#connection.one<{ account: UserId }>(sql, user)?.account ?? user
+    return this.#connection.oneValue<UserId>(sql, user) ?? user
   }
 }

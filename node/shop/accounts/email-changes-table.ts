@@ -37,7 +37,7 @@ export class EmailChangeTable {
   /** Returns the address before a change, or null if it is no longer stored. */
   getPrevious({ account, number }: EmailChangeId): string | null {
     const sql = 'SELECT previous FROM email_changes WHERE account = ? AND number = ?'
-    return this.#connection.one<{ previous: string | null }>(sql, account, number)?.previous ?? null
+    return this.#connection.oneValue<string>(sql, account, number)
   }
 
   /** Returns the account's previous addresses, oldest first. */

@@ -61,7 +61,7 @@ export class ProductTable {
   /** Returns the stored JSON, which omits defaults. */
   text(handle: Handle): string | null {
     const sql = 'SELECT json FROM products WHERE handle = ?'
-    return this.#connection.one<{ json: string }>(sql, handle)?.json ?? null
+    return this.#connection.oneValue<string>(sql, handle)
   }
 
   has(handle: Handle): boolean {

@@ -46,7 +46,7 @@ export class VariantTable {
   /** Returns the handle of the product that has the variant. */
   findOwner(id: VariantId): Handle | null {
     const sql = 'SELECT handle FROM variants WHERE id = ?'
-    return this.#connection.one<{ handle: Handle }>(sql, id)?.handle ?? null
+    return this.#connection.oneValue<Handle>(sql, id)
   }
 
   /** Returns up to `limit` variants with this SKU, those of active products first. */

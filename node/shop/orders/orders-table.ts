@@ -338,7 +338,7 @@ export class OrderTable {
    */
   soldTo(tag: Tag): OrderId | null {
     const sql = 'SELECT o.id FROM sold JOIN orders o USING (log_index) WHERE tag = ?'
-    return this.#connection.one<{ id: OrderId }>(sql, tag)?.id ?? null
+    return this.#connection.oneValue<OrderId>(sql, tag)
   }
 
   /** Returns the tags of the cart entries that an order bought. */

@@ -96,7 +96,7 @@ export class PaymentsTable {
   /** Returns the order that a payment paid for, or null. */
   findOrder(gateway: string, payment: string): OrderId | null {
     const sql = 'SELECT "order" FROM payment_ids WHERE gateway = ? AND id = ?'
-    return this.#connection.one<{ order: OrderId }>(sql, gateway, payment)?.order ?? null
+    return this.#connection.oneValue<OrderId>(sql, gateway, payment)
   }
 
   /** Returns a gateway's payment that precedes another, or null. */

@@ -32,7 +32,7 @@ export class RedirectTable {
 
   /** Returns the path of a redirect, even of a deleted one. */
   findPath(id: string): string | null {
-    return this.#connection.one<{ path: string }>('SELECT path FROM redirects WHERE id = ?', id)?.path ?? null
+    return this.#connection.oneValue<string>('SELECT path FROM redirects WHERE id = ?', id)
   }
 
   /** Returns the redirects whose paths follow `after`, in order. */

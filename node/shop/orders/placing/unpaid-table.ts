@@ -43,7 +43,7 @@ export class UnpaidTable {
   /** Returns the client of an order, or null once it is paid, shipped or canceled. */
   getClient(order: OrderId): string | null {
     const sql = 'SELECT client FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?'
-    return this.#connection.one<{ client: string }>(sql, order)?.client ?? null
+    return this.#connection.oneValue<string>(sql, order)
   }
 
   /** Returns whether the order with a log index takes anything. */

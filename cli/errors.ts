@@ -1,5 +1,5 @@
 import { UsageError } from '../node/process/flags/command-line.ts'
-import { SoukError, StorageError } from '../node/util/errors.ts'
+import { getErrorMessage, SoukError, StorageError } from '../node/util/errors.ts'
 
 /** An expected error. The CLI prints its message without a stack trace. */
 export class CliError extends Error {
@@ -29,11 +29,6 @@ export class ReplicationPendingError extends CliError {
 }
 
 const exitCodes = { failed: 1, usage: 2, needsConfirmation: 3 } as const
-
-/** Returns the message of any thrown value. */
-export function getErrorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
 
 /** Returns the `code` of a system error, such as ENOENT, or undefined. */
 export function getErrorCode(error: unknown): string | undefined {

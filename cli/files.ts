@@ -2,8 +2,9 @@
 
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
+import { getErrorMessage } from '../node/util/errors.ts'
 import { isNetworkError } from './client.ts'
-import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
+import { getErrorCode, CliError } from './errors.ts'
 import { Progress, formatSize, standardOutput } from './terminal.ts'
 
 /** The file mode of downloads. Only the owner may read them, because they can contain orders and accounts. */

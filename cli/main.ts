@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { parseCommandLine, toVariables, UsageError } from '../node/process/flags/command-line.ts'
+import { omitUndefined } from '../node/util/id-schemas.ts'
 import type { CliCommand } from './command.ts'
 import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
 import { describeError, needsRoot } from './errors.ts'
@@ -34,7 +35,7 @@ async function runCommand(name: string, args: readonly string[]): Promise<void> 
   const { NODE_EXTRA_CA_CERTS } = process.env
   const variables = {
     ...toVariables(command.flags, args, environment),
-    ...(NODE_EXTRA_CA_CERTS === undefined ? {} : { NODE_EXTRA_CA_CERTS }),
+    ...omitUndefined({ NODE_EXTRA_CA_CERTS }),
   }
   const result = await command.run({ ...call, variables, commands: loadCommands })
   if (result === undefined) return

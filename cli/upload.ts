@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJobResponse } from '../http/shop/imports/schemas.ts'
+import { getErrorMessage } from '../node/util/errors.ts'
 import { formatCount } from '../node/util/format-count.ts'
 import {
   tryFetch,
@@ -12,7 +13,7 @@ import {
   type ClusterClient,
   type Problem,
 } from './client.ts'
-import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
+import { getErrorCode, CliError } from './errors.ts'
 import { withProgress } from './files.ts'
 import { Progress, formatSize } from './terminal.ts'
 import { slowPollIntervalMs } from './wait.ts'

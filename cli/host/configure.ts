@@ -9,9 +9,10 @@ import {
   toPortable,
 } from '../../node/process/hosts/host-settings.ts'
 import { Keyring } from '../../node/process/secrets/keyring.ts'
+import { getErrorMessage } from '../../node/util/errors.ts'
 import { fetchClusterStatus } from '../client.ts'
 import type { CommandResult } from '../command.ts'
-import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { CliError, ConfirmationRequiredError } from '../errors.ts'
 import { waitUntil } from '../wait.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'

@@ -25,7 +25,7 @@ import {
 } from '../../node/process/hosts/host-settings.ts'
 import { trustAuthorities } from '../../node/process/network/extra-ca.ts'
 import { writeAtomically } from '../../node/process/storage/atomic-write.ts'
-import { getErrorMessage } from '../errors.ts'
+import { getErrorMessage } from '../../node/util/errors.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 

@@ -16,10 +16,11 @@ import {
   type Change,
   type Progress,
 } from '../../node/process/hosts/setting-changes.ts'
+import { getErrorMessage } from '../../node/util/errors.ts'
 import { requestSizeBytesMax } from '../../node/util/host-services.ts'
 import { tryParseJson } from '../../node/util/json.ts'
 import { descending } from '../../node/util/lists.ts'
-import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { CliError, ConfirmationRequiredError } from '../errors.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
 import { Host, type Changes } from './host.ts'

@@ -84,6 +84,11 @@ export class SoukError extends Error {
   }
 }
 
+/** Returns the message of any thrown value. */
+export function getErrorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
 /** Returns whether `error` is an expected error rather than a bug. */
 export function isSoukError(error: unknown): error is SoukError {
   return error instanceof SoukError

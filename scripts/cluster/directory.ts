@@ -13,10 +13,10 @@ import {
 } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
-import { getErrorCode, CliError, getErrorMessage } from '../../cli/errors.ts'
+import { getErrorCode, CliError } from '../../cli/errors.ts'
 import { findDirectoryRefusal, makeDirectory } from '../../node/core/state/storage.ts'
 import { defaultCurrencyCode } from '../../node/util/currencies.ts'
-import { StorageError } from '../../node/util/errors.ts'
+import { getErrorMessage, StorageError } from '../../node/util/errors.ts'
 import { tryParseJson } from '../../node/util/json.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 

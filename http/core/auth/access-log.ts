@@ -2,6 +2,7 @@ import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { LruMap } from '../../../node/util/lru.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
@@ -90,7 +91,7 @@ export class AccessLog {
     this.#omitted.set(budget, 0)
     const fields = Object.entries({ address, ...details, ...(omitted > 0 && { omitted: String(omitted) }) })
     const changes = fields.map(([field, after]) => ({ field, before: null, after }))
-    const actor = { kind, name, ...(id !== undefined && { id }) }
+    const actor = { kind, name, ...omitUndefined({ id }) }
     actingAs(actor, () => node.audit.record(action, subject, changes)).catch((error: unknown) =>
       logger.warn({ ...facts, reason: String(error) }, 'a login or refusal is missing from the audit log'),
     )

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { hash, timingSafeEqual } from 'node:crypto'
 import type { Context } from 'hono'
 import type { CookieOptions } from 'hono/utils/cookie'
 import type { NodeApi, ApiKeys, People } from '../../../node/api.ts'
@@ -91,7 +91,7 @@ export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
 }
 
 function sha256(text: string): Buffer {
-  return createHash('sha256').update(text).digest()
+  return hash('sha256', text, 'buffer')
 }
 
 type Dependencies = {

@@ -1,6 +1,6 @@
 /** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
@@ -356,7 +356,7 @@ export async function readJson<Body>(
  * retry.
  */
 export function computeCommandId(kind: string, content: readonly unknown[]): CommandId {
-  return parseCommandId(`${kind}:${createHash('sha256').update(JSON.stringify(content)).digest('hex')}`)
+  return parseCommandId(`${kind}:${hash('sha256', JSON.stringify(content))}`)
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { sessionCookie } from '../auth/auth.ts'
 import { rolesByPermission } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
@@ -128,7 +129,7 @@ function toRoute(shop: AppContext, tag: string, endpoint: EndpointMetadata, prob
     security: toSecurity(endpoint),
     request: {
       ...pathParameters(path),
-      ...(query === undefined ? {} : { query }),
+      ...omitUndefined({ query }),
       headers: requestHeaders.extend(headers?.shape ?? {}),
       ...requestBody(endpoint),
     },

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { RecordKind } from '../../../node/api.ts'
 import type { Fields } from '../../../node/extension.ts'
 import { defineRecords } from '../../../node/shop/records/kind.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { currentActor } from '../../core/auth/actor.ts'
 import { parse } from './content.ts'
 import { fieldsSchema, mapFields, toSchema } from './fields.ts'
@@ -85,8 +86,7 @@ export class ExtensionRecords {
         countMax,
         secretFields: [],
         detailFields: findNames('richText'),
-        ...(productsField !== undefined && { productsField }),
-        ...(urlPrefix !== undefined && { urlPrefix }),
+        ...omitUndefined({ productsField, urlPrefix }),
         toAudited: (value) => ({ subject: z.string().catch('').parse(value[idField]), fields: value }),
       }) as RecordKind<Row, Row>
     this.name = name

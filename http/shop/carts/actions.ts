@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { LineKey } from '../../../crdt/lines.ts'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import type { CartChange } from '../../../node/shop/carts/cart.ts'
@@ -28,7 +28,7 @@ export function quantityChange(selector: LineKey | { item: string }, quantity: n
 
 /** Derives a stable idempotency key for one of several changes that share a form's key. */
 export function deriveIdempotencyKey(key: string, part: string): string {
-  return createHash('sha256').update(`${key} ${part}`).digest('hex')
+  return hash('sha256', `${key} ${part}`)
 }
 
 /**

@@ -9,7 +9,7 @@ import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
 import { orderLinesMax, quantityMax } from '../../../node/shop/carts/cart.ts'
 import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
-import { variantIdSchema } from '../../../node/util/id-schemas.ts'
+import { omitUndefined, variantIdSchema } from '../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import { check, parseJson } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
@@ -291,7 +291,7 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const typed = {
     ...addressToFormValues(contact),
     ...billingToFormValues(shop.node.quotes.requiresShipping(cart) ? contact : {}),
-    ...(profile.email === undefined ? {} : { email: profile.email }),
+    ...omitUndefined({ email: profile.email }),
     to: saved.find(isOffered)?.id ?? newAddress,
     discountCode: readKeptCode({ shop, context }) ?? '',
   }

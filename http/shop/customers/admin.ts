@@ -17,6 +17,7 @@ import { buttonLink, factList, hidden, nextPageLink, textLink } from '../../core
 import { formatEmail } from '../../core/ui/email.ts'
 import { section } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../addresses/address.ts'
@@ -32,10 +33,6 @@ const listPath = '/admin/customers'
 /** Returns the path of the customer who has an order or an account. */
 function customerHref(id: string): string {
   return `${listPath}/${id}`
-}
-
-function formatMoney({ i18n, node }: AppContext, amount: number): string {
-  return i18n.money(amount, node.catalog.currency().code)
 }
 
 function formatCount({ orderCount: count, isComplete }: Customer): string {

@@ -12,7 +12,7 @@ import type { Address } from '../../../node/util/postal-address.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
-import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { formatSignedPrice } from '../../core/ui/i18n/price.ts'
 import { getTaxIds, hasVatIdForm } from '../addresses/seller.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
@@ -97,12 +97,8 @@ function toCategory({ exemption, seller }: Source, rate: string) {
   return { 'cbc:ID': id, 'cbc:Percent': rate, 'cac:TaxScheme': { 'cbc:ID': 'VAT' } }
 }
 
-function formatAmount(amount: number, digits: number): string {
-  return `${amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`
-}
-
 function toAmount({ digits, currency }: Source, name: string, amount: number): object {
-  return { [`cbc:${name}`]: formatAmount(amount, digits), [`cbc:${name}@currencyID`]: currency }
+  return { [`cbc:${name}`]: formatSignedPrice(amount, digits), [`cbc:${name}@currencyID`]: currency }
 }
 
 function toLine(source: Source, { name, sku, quantity, rate, net, discount }: Item, index: number) {

@@ -6,7 +6,7 @@ import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } f
 import { listLimitMax } from '../../core/limits.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
-import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { formatSignedPrice } from '../../core/ui/i18n/price.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
 type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }
@@ -53,7 +53,7 @@ const columns: Columns<Row> = {
 
 /** Returns the cell of an amount in minor units, which may be negative. */
 export function toMoneyCell(amount: number, digits: number): { value: string } {
-  return { value: `${amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}` }
+  return { value: formatSignedPrice(amount, digits) }
 }
 
 function toRows(invoice: Invoice, digits: number): Row[] {

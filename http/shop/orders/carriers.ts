@@ -1,5 +1,6 @@
 import { trackingLengthMax, type Tracking } from '../../../node/shop/orders/order.ts'
 import { listTrackingNumbers } from '../../../node/shop/orders/shipments/shipments.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
@@ -108,7 +109,7 @@ export function toTracking(carrier = '', numbers: readonly string[], url = ''): 
   const [tracking, ...additionalTracking] = numbers
   return {
     ...(carrier !== '' && { carrier }),
-    ...(tracking !== undefined && { tracking }),
+    ...omitUndefined({ tracking }),
     ...(url !== '' && { url }),
     ...(additionalTracking.length > 0 && { additionalTracking }),
   }

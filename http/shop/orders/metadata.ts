@@ -9,14 +9,9 @@ import type { Html } from '../../core/ui/layouts/layout.ts'
 import { describeField, listFields, type FieldContext } from '../carts/fields.ts'
 import { metadataHtml } from '../carts/metadata.ts'
 
-/** Renders the metadata of the line with an index. A packing slip is for the `shopper`. */
-export function lineMetadataHtml(
-  shop: FieldContext,
-  order: OrderRecord,
-  line: number,
-  audience: 'shopper' | 'staff',
-): Html[] {
-  return metadataHtml(shop, { title: '', metadata: order.lineMetadata?.[line] ?? undefined }, audience)
+/** Renders the metadata of the line with an index, as staff see it. */
+export function lineMetadataHtml(shop: FieldContext, order: OrderRecord, line: number): Html[] {
+  return metadataHtml(shop, { title: '', metadata: order.lineMetadata?.[line] ?? undefined }, 'staff')
 }
 
 /** Renders the card with an order's own metadata, if it has any. */

@@ -74,9 +74,7 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   const rows = order.lines.flatMap(({ variant, title, sku }, line) => {
     const max = quantities[line]!
     const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)
-    const name = html`<span
-      >${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}</span
-    >`
+    const name = html`<span>${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}</span>`
     return max === 0
       ? []
       : [html`${photo(shop, variant)}${name}${input.definition.render(form, `returned-${line}`)}`]

@@ -6,7 +6,7 @@ import type { VariantInfo } from '../../../node/shop/catalog/queries.ts'
 import {
   canSell,
   stockChangesMax,
-  stockQuantityMax,
+  stockQuantitySchema,
   toStockItem,
   type StockChange,
   type StockItem,
@@ -48,9 +48,10 @@ function serializeStock({ level, ...item }: StockItem): z.output<typeof stockRes
   return stockResponse.encode({ ...item, tracked, quantity, allowsOversell, available: canSell(level) })
 }
 
-const units = z.int().min(-stockQuantityMax).max(stockQuantityMax)
 const changeFields = z.strictObject({
-  quantity: units.optional().describe('Sets the quantity, and starts tracking. Requires `expectedQuantity`'),
+  quantity: stockQuantitySchema
+    .optional()
+    .describe('Sets the quantity, and starts tracking. Requires `expectedQuantity`'),
   expectedQuantity: z
     .union([z.int(), z.literal('*'), z.null()])
     .optional()
@@ -58,7 +59,7 @@ const changeFields = z.strictObject({
       'Compare-and-set: the `quantity` that you read, which is null if it was not tracked. ' +
         '`*` overwrites any',
     ),
-  delta: units
+  delta: stockQuantitySchema
     .optional()
     .describe('Is added to the quantity of a tracked variant. Requires an Idempotency-Key'),
   tracked: z

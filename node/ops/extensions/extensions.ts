@@ -3,6 +3,7 @@ import { Dispatcher, tickIntervalMs } from '../../shop/events/delivery/dispatche
 import { retryWindowMs } from '../../shop/events/delivery/queue.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { formatList } from '../../util/format-list.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
 import { sumBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
@@ -136,7 +137,7 @@ export class ExtensionService {
     const invalidCount = sumBy(kinds, (kind) => records.listInvalid(kind).length)
     return {
       ...toReport(extension),
-      ...(failing !== undefined && { failing }),
+      ...omitUndefined({ failing }),
       ...(invalidCount > 0 && { invalidCount }),
     }
   }

@@ -11,7 +11,7 @@ import { z } from 'zod'
 import type { NodeApi } from '../../api.ts'
 import type { EnrollmentHandler, requestEnrollment } from '../../core/network/enrollment.ts'
 import type { Logger } from '../../util/clock.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { getErrorMessage, SoukError, isSoukError } from '../../util/errors.ts'
 import { UsageError, type Variables } from '../flags/command-line.ts'
 import { hostPort, splitHostPort } from '../flags/flag-values.ts'
 import type { Keyring } from '../secrets/keyring.ts'
@@ -191,7 +191,7 @@ export class EnrollmentClient {
         else if ('refusal' in reply) reasons.push(`${address}: ${reply.refusal}`)
         else return reply.body
       } catch (error) {
-        const cause = error instanceof Error ? error.message : String(error)
+        const cause = getErrorMessage(error)
         reasons.push(
           `${address}: no response (${cause}); open this TCP port, and check \`souk status\` there`,
         )

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path'
 import { z } from 'zod'
 import type { EnrollmentHandler, requestEnrollment } from '../../core/network/enrollment.ts'
 import type { Logger } from '../../util/clock.ts'
-import { SoukError } from '../../util/errors.ts'
+import { getErrorMessage, SoukError } from '../../util/errors.ts'
 import { requestSizeBytesMax } from '../../util/host-services.ts'
 import type { Keyring } from '../secrets/keyring.ts'
 
@@ -132,7 +132,7 @@ export class ChangeClient {
       return text
     }
     const { response } = await this.#send(p2p, createRequest, 'configure').catch((error: unknown) => {
-      const cause = error instanceof Error ? error.message : String(error)
+      const cause = getErrorMessage(error)
       throw new SoukError(isSent ? 'outcome-unknown' : 'conflict', `the request to ${p2p} failed (${cause})`)
     })
     const reply = responseSchema.parse(JSON.parse(response))

@@ -15,6 +15,7 @@ import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
 import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '../../shop/webhooks/port.ts'
+import { getErrorMessage } from '../../util/errors.ts'
 import { formatMessage, withValues, type Message } from '../../util/message.ts'
 import { readPrefix } from '../../util/streams.ts'
 
@@ -218,7 +219,7 @@ export class DeadlineError extends Error {
  */
 export function describeError(error: unknown): string {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error
-  return first instanceof Error ? first.message : String(first)
+  return getErrorMessage(first)
 }
 
 /**

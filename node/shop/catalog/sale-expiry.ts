@@ -1,7 +1,7 @@
 import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { ignoreExpected } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { writeCatalog } from './commands.ts'
 import type { CatalogRows } from './rows.ts'
@@ -28,10 +28,7 @@ export function endDueSales(context: Core<CatalogRows>): void {
       if (!outcomes.some(({ outcome }) => outcome === 'updated')) return
     }
   }
-  const poll = (): Promise<void> =>
-    endDue().catch((error: unknown) => {
-      // The next poll repeats a command that failed for lack of a primary or of disk space.
-      if (!isSoukError(error)) throw error
-    })
+  // The next poll repeats a command that failed for lack of a primary or of disk space.
+  const poll = () => endDue().catch(ignoreExpected)
   repeatingTask(context, pollIntervalMs, poll, 'failed to end sales; retrying')
 }

@@ -3,6 +3,7 @@
  * order may have changed.
  */
 
+import { omitUndefined } from '../../util/id-schemas.ts'
 import { sumBy } from '../../util/lists.ts'
 import { sumGross, type TaxLine } from '../quotes/totals.ts'
 import type { Invoice } from './invoice.ts'
@@ -25,7 +26,7 @@ export function computeReversal(
       rate,
       net: net - sumBy(own, (line) => line.net),
       tax: tax - sumBy(own, (line) => line.tax),
-      ...(left === undefined ? {} : { parts: left }),
+      ...omitUndefined({ parts: left }),
     }
   })
   const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumBy(credited, ({ net }) => net)

@@ -1,7 +1,7 @@
 import type { Core } from '../../core/core.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { ignoreExpected } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { submitSettings } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
@@ -20,11 +20,9 @@ export function startScheduledRates(context: Core<QuoteRows>): void {
     const { value: settings, revision } = shop.pricing.settings()
     const now = formatInstant(getTrustedMs(clusterTime))
     if (!settings.taxRates.some((rate) => isDue(rate, now))) return
-    await submitSettings(context, { settings, revision }).catch((error: unknown) => {
-      // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk
-      // space.
-      if (!isSoukError(error)) throw error
-    })
+    // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk
+    // space.
+    await submitSettings(context, { settings, revision }).catch(ignoreExpected)
   }
   repeatingTask(context, pollIntervalMs, startDue, 'failed to start scheduled tax rates; retrying')
 }

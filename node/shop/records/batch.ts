@@ -1,6 +1,7 @@
 import { toComparableEmail } from '../../util/email.ts'
 import { assert, SoukError, staleRevisionMessage } from '../../util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '../../util/field-errors.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
 import { withValues } from '../../util/message.ts'
 import { requireFits } from '../../util/stored-size.ts'
 import { renamesMax, type Change, type Condition, type RecordsWrite } from './commands.ts'
@@ -217,10 +218,10 @@ export class Batch {
     return {
       kind,
       id,
-      ...(previousId !== undefined && { previousId }),
+      ...omitUndefined({ previousId }),
       ...(detailFields.length === 0 ? { json: whole } : { json: pick(false), details: pick(true) }),
       ...(products.size > 0 && { products: [...products] }),
-      ...(position !== undefined && { position }),
+      ...omitUndefined({ position }),
       ...(codec.getOwner && { owner: toComparableEmail(codec.getOwner(after)) }),
       ...(countMax !== undefined && { limit: { countMax, plural } }),
     }

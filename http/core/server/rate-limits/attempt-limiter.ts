@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { normalizeEmail } from '../../../../node/util/email.ts'
 import { hasErrorCode, type ErrorCode } from '../../../../node/util/errors.ts'
@@ -19,7 +19,7 @@ export const attackedAccountLoginFailuresMax = 3
 
 /** Hashes the email, so that the counters hold no personal data. */
 function hashAccount(text: string): string {
-  return createHash('sha256').update(normalizeEmail(text)).digest('base64url')
+  return hash('sha256', normalizeEmail(text), 'base64url')
 }
 
 /**

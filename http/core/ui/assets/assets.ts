@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { logoExtensions, logoFiles, type LogoField } from '../../../../node/shop/theme/schema/brand.ts'
@@ -30,7 +30,7 @@ class Asset {
   constructor(name: string, text: string | Uint8Array) {
     this.bytes = new Uint8Array(Buffer.from(text))
     this.type = types[name.slice(name.lastIndexOf('.') + 1)] ?? ''
-    this.hash = createHash('sha256').update(this.bytes).digest('hex').slice(0, 12)
+    this.hash = hash('sha256', this.bytes).slice(0, 12)
   }
 
   /** False if the asset is small, or already compressed (images, fonts). */

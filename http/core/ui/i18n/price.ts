@@ -18,6 +18,11 @@ export function formatPrice(amount: number, digits: number): string {
   return `${text.slice(0, -digits)}.${text.slice(-digits)}`
 }
 
+/** Like `formatPrice`, for an amount that may be negative. */
+export function formatSignedPrice(amount: number, digits: number): string {
+  return `${amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`
+}
+
 type Separators = { readonly decimal: '.' | ','; readonly group: string }
 const separators = new Map<string, Separators>()
 

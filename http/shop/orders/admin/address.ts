@@ -5,6 +5,7 @@ import { pickAddress } from '../../../../crdt/order-details.ts'
 import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { PaymentRecord } from '../../../../node/shop/payments/payment.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
@@ -75,7 +76,7 @@ const editor = new Editor({
     ),
   }),
   save: ({ address, email, billing, ignoreShippingRates }, { shop, staff, stored, typed }) => {
-    const contact = { ...address, ...(email === undefined ? {} : { email }), ...billing }
+    const contact = { ...address, ...omitUndefined({ email }), ...billing }
     const revision = readRevision(shop, typed)
     return shop.node.orders.correctContact(stored.order.id, {
       contact,

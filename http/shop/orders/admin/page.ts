@@ -94,7 +94,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
         html`<span class="thumb"
           >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
         >`,
-        html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}
+        html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}
         ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}`,
         html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),

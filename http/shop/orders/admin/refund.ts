@@ -147,7 +147,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
     [sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
-    html`${title}${lineMetadataHtml(shop, order, line, 'staff')}<small>${details[line]}</small>`,
+    html`${title}${lineMetadataHtml(shop, order, line)}<small>${details[line]}</small>`,
     unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])

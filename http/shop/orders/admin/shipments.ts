@@ -111,7 +111,7 @@ function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasL
       ? []
       : [
           [
-            html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line, 'staff')}`,
+            html`${title}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}`,
             unitsInput({ ...state, typed }, `ship-${line}`, title, maxima[line]!),
           ],
         ],
@@ -290,7 +290,7 @@ export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: For
   const cards = listShipments(order).map((shipment) => {
     const { number, at, lines, overshipped = [] } = shipment
     const describe = ({ line, quantity }: LineUnits): Html =>
-      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(visit.shop, order, line, 'staff')}`
+      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(visit.shop, order, line)}`
     const overshippedBadge = badge(t('Overshipped'), 'hold')
     const items = [
       ...lines.map(describe),

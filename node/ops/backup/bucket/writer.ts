@@ -2,7 +2,13 @@ import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
-import { hasErrorCode, SoukError, ignoreExpected, isSoukError } from '../../../util/errors.ts'
+import {
+  getErrorMessage,
+  hasErrorCode,
+  SoukError,
+  ignoreExpected,
+  isSoukError,
+} from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import {
   belongsTo,
@@ -188,7 +194,7 @@ export class BucketWriter {
         if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
         if (task === 'full') metrics.add('backups_failed_total')
-        const reason = error instanceof Error ? error.message : String(error)
+        const reason = getErrorMessage(error)
         if (tasks.setFailure(task, reason))
           logger[isSoukError(error) ? 'warn' : 'error'](
             { task, reason },

@@ -22,6 +22,13 @@ export const methodResponse = responseObject('PaymentMethod', {
 
 /** An event embeds its object, which can be larger than other JSON bodies. */
 const eventSizeBytesMax = 512 * 1024
+const webhookSpec = {
+  // The signature covers the body's exact bytes.
+  isBodyRaw: true,
+  bodySizeBytesMax: eventSizeBytesMax,
+  responses: { 200: z.object({ received: z.literal(true) }) },
+  problems: ['not-found', ...writeProblems, 'overloaded'],
+} as const
 
 async function receiveWebhook({ shop, context }: AppRequest, gateway: string) {
   const body = (await readBody(context)).toString()
@@ -46,11 +53,7 @@ export const paymentRoutes = [
     cost: costs.remote,
     headers: z.object({ 'Stripe-Signature': z.string().describe('Stripe’s signature of the body') }),
     body: z.record(z.string(), z.unknown()).describe('A snapshot event'),
-    // The signature covers the body's exact bytes.
-    isBodyRaw: true,
-    bodySizeBytesMax: eventSizeBytesMax,
-    responses: { 200: z.object({ received: z.literal(true) }) },
-    problems: ['not-found', ...writeProblems, 'overloaded'],
+    ...webhookSpec,
     handler: async (request) => {
       if (!request.context.req.header('stripe-signature')) throw invalidField('Stripe-Signature', 'missing')
       return await receiveWebhook(request, 'stripe')
@@ -61,10 +64,7 @@ export const paymentRoutes = [
     cost: costs.remote,
     body: z.record(z.string(), z.unknown()).describe('As the provider defines it'),
     bodyTypes: ['application/json', 'application/x-www-form-urlencoded'],
-    isBodyRaw: true,
-    bodySizeBytesMax: eventSizeBytesMax,
-    responses: { 200: z.object({ received: z.literal(true) }) },
-    problems: ['not-found', ...writeProblems, 'overloaded'],
+    ...webhookSpec,
     handler: (request) => receiveWebhook(request, request.context.req.param('gateway') ?? ''),
   }),
 ]

@@ -58,22 +58,18 @@ type ImportOptions = {
 export class StockService {
   readonly #context: Core<StockRows>
   readonly #catalog: CatalogService
-  readonly #isSoldOut = trackReads({
-    version: () => this.#context.shop.availability.generation,
-    read: (variant: VariantId) => this.#context.shop.availability.isSoldOut(variant),
-  })
-  readonly #isBackordered = trackReads({
-    version: () => this.#context.shop.availability.generation,
-    read: (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
-  })
-  readonly #isLow = trackReads({
-    version: () => this.#context.shop.availability.generation,
-    read: (variant: VariantId) => this.#context.shop.availability.isLow(variant),
-  })
-  readonly #outOfStockJson = trackReads({
-    version: () => this.#context.shop.availability.generation,
-    read: (variantsJson: string) => this.#context.shop.availability.findOutOfStock(variantsJson),
-  })
+  readonly #isSoldOut = this.#trackAvailability((variant: VariantId) =>
+    this.#context.shop.availability.isSoldOut(variant),
+  )
+  readonly #isBackordered = this.#trackAvailability(
+    (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
+  )
+  readonly #isLow = this.#trackAvailability((variant: VariantId) =>
+    this.#context.shop.availability.isLow(variant),
+  )
+  readonly #outOfStockJson = this.#trackAvailability((variantsJson: string) =>
+    this.#context.shop.availability.findOutOfStock(variantsJson),
+  )
   readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
@@ -85,6 +81,11 @@ export class StockService {
       variants.map((variant) => ({ variant, level: shop.stock.get(variant) })),
     )
     log.handleQuery(pageQuery, ({ filter, after, limit }) => shop.stock.page(filter, after, limit))
+  }
+
+  /** Wraps a read of the availability table, so that a cached page is rendered again if its result changes. */
+  #trackAvailability<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
+    return trackReads({ version: () => this.#context.shop.availability.generation, read })
   }
 
   /**

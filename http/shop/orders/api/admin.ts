@@ -1,11 +1,13 @@
 import { z } from '@hono/zod-openapi'
-import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import {
+  describeImpossibleChange,
+  type OrderChange,
+} from '../../../../node/shop/orders/changes/order-change.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
-import { nested, withValues } from '../../../../node/util/message.ts'
 import { metadataPatchSchema } from '../../../../node/util/metadata.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
@@ -175,14 +177,7 @@ export const adminOrderRoutes = [
       requireChange(staff, step.data ?? 'cancelled')
       if (!step.success) {
         const { status } = (await orders.get(id)).order
-        throw new SoukError(
-          'conflict',
-          withValues("an order that is {status} can't become {to}", {
-            status: nested(status),
-            to: nested(String(body.status)),
-          }),
-          { status },
-        )
+        throw new SoukError('conflict', describeImpossibleChange(status, String(body.status)), { status })
       }
       const matched = parseRevision(shop, readIfMatch(context))
       const wanted = toOrderChange(step.data, body)

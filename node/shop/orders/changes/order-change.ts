@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { contactSchema } from '../../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
-import type { Message } from '../../../util/message.ts'
+import { nested, withValues, type Message } from '../../../util/message.ts'
 import { metadataPatchSchema } from '../../../util/metadata.ts'
 import { orderLinesMax } from '../../carts/cart.ts'
 import { personalKeysSchema } from '../metadata.ts'
@@ -137,6 +137,11 @@ export type Plan = Partial<
  * units.
  */
 export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
+
+/** Returns the message that an order with a status can't make the change `to`. */
+export function describeImpossibleChange(status: string, to: string): Message {
+  return withValues("an order that is {status} can't become {to}", { status: nested(status), to: nested(to) })
+}
 
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({
   contact: contactSchema,

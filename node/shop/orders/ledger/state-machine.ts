@@ -3,7 +3,7 @@
 import type { ErrorData } from '../../../util/errors.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import { sum } from '../../../util/lists.ts'
-import { nested, withValues } from '../../../util/message.ts'
+import { withValues } from '../../../util/message.ts'
 import { orderTotalMax } from '../../../util/money.ts'
 import {
   computeCredit,
@@ -14,7 +14,12 @@ import {
   type Remainder,
 } from '../../quotes/credits.ts'
 import { sumGross } from '../../quotes/totals.ts'
-import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
+import {
+  describeImpossibleChange,
+  type OrderChange,
+  type Plan,
+  type Rejection,
+} from '../changes/order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from '../order.ts'
 import { checkReturn, planShipment } from '../shipments/shipment-rules.ts'
 import { hasShipment } from '../shipments/shipments.ts'
@@ -351,10 +356,7 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
   }[to]
   if (!isPossible)
     return {
-      problem: withValues("an order that is {status} can't become {to}", {
-        status: nested(status),
-        to: nested(to),
-      }),
+      problem: describeImpossibleChange(status, to),
     }
   if (to === 'cancelled' && hasShipment(order))
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }

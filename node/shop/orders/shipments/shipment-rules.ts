@@ -4,7 +4,12 @@
  */
 
 import { nested, withValues } from '../../../util/message.ts'
-import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
+import {
+  describeImpossibleChange,
+  type OrderChange,
+  type Plan,
+  type Rejection,
+} from '../changes/order-change.ts'
 import { isInReview } from '../ledger/holds.ts'
 import { countReturnable, isOpenStatus, isSale } from '../ledger/ledger.ts'
 import type { HistoryEntry, OrderRecord, Tracking } from '../order.ts'
@@ -68,10 +73,7 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { lines: named, ignoreHolds = false, hasLeft = false } = change
   if (!isOpenStatus(order.status) && !hasLeft)
     return {
-      problem: withValues("an order that is {status} can't become {to}", {
-        status: nested(order.status),
-        to: nested('shipped'),
-      }),
+      problem: describeImpossibleChange(order.status, 'shipped'),
       path: 'hasLeft',
     }
   // In review, a shipment is the record of a parcel that has left already.
@@ -117,10 +119,7 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
     return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
   if (!isSale(order.status))
     return {
-      problem: withValues("an order that is {status} can't become {to}", {
-        status: nested(order.status),
-        to: nested('shipment-cancelled'),
-      }),
+      problem: describeImpossibleChange(order.status, 'shipment-cancelled'),
     }
   // Shipping closes an order, which completes an erasure.
   if (order.status === 'shipped' && order.contact === undefined)

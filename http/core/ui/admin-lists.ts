@@ -2,7 +2,7 @@
 
 import { html, raw } from 'hono/html'
 import { tabs } from './admin-components.ts'
-import { buttonLink, notice, table, textLink, type Cells } from './components.ts'
+import { buttonLink, notice, secondaryButton, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { t, tHtml } from './i18n/admin.ts'
@@ -96,7 +96,7 @@ export function filterTabs(label: string, path: string, filter: Filter, name: st
 /** Renders the form that filters a list. */
 export function searchForm(path: string, label: string, controls: Content): Html {
   return html`<form class="filters" method="get" action="${path}" aria-label="${label}">
-    ${controls} <button class="secondary">${t('verb|Search')}</button>
+    ${controls} ${secondaryButton(t('verb|Search'))}
   </form>`
 }
 

@@ -39,6 +39,16 @@ export function buttonLink(href: string, label: Content, style = ''): Html {
   return html`<a role="button" ${style && html`class="${style}" `}href="${href}">${label}</a>`
 }
 
+/** Renders a submit button for an action that is not the main action of its page. */
+export function secondaryButton(label: Content): Html {
+  return html`<button class="secondary">${label}</button>`
+}
+
+/** Renders the paragraph that explains a page or a section, below its heading. */
+export function introText(text: Content): Html {
+  return html`<p class="intro">${text}</p>`
+}
+
 /** Renders an error notice, or nothing for null. */
 export function alert(message: Html | string | null): Html | '' {
   return message === null ? '' : html`<div class="notice" role="alert">${message}</div>`
@@ -58,6 +68,13 @@ export function select(name: string, label: string, options: readonly Choice[], 
   </select>`
 }
 
+/** Renders a row of a table's body. */
+export function tableRow(cells: Cells): Html {
+  return html`<tr>
+    ${cells.map((cell) => html`<td>${cell}</td>`)}
+  </tr>`
+}
+
 /** Renders a table with the CSS class `name`. It has no header row if `heads` is empty. */
 export function table(name: string, heads: Cells, rows: readonly Cells[], foot: Html | '' = ''): Html {
   const head = html`<thead>
@@ -69,12 +86,7 @@ export function table(name: string, heads: Cells, rows: readonly Cells[], foot: 
     <table class="${name}">
       ${heads.length === 0 ? '' : head}
       <tbody>
-        ${rows.map(
-          (cells) =>
-            html`<tr>
-              ${cells.map((cell) => html`<td>${cell}</td>`)}
-            </tr>`,
-        )}
+        ${rows.map(tableRow)}
       </tbody>
       ${foot}
     </table>

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
 import { normalizeUnicode, plainSpellings } from '../../../node/util/unicode.ts'
+import type { I18n } from './i18n/messages.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */
 export function escapeHtml(text: string): string {
@@ -53,4 +54,9 @@ export function slugify(title: string, locale: string): string {
     .replace(/[^\p{L}\p{N}]+/gu, '-')
     .replace(/^-|-$/g, '')
     .slice(0, 100)
+}
+
+/** Formats minor units that may be negative, with a minus sign before the currency, as in `−$5.00`. */
+export function formatSignedMoney(i18n: I18n, amount: number, currency: string): string {
+  return `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), currency)}`
 }

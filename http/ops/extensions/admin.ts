@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { ascending } from '../../../node/util/lists.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
+import { introText } from '../../core/ui/components.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 
 /** The path of the list of extensions. */
@@ -24,8 +25,7 @@ export const extensionPages = adminPage('system').get(extensionsPath, ({ shop })
   const title = t('Extensions')
   const headings = [t('Extension'), t('Node'), t('Hash of its code'), t('Status')]
   const intro = t('Extensions are code that the operator has installed on the servers.')
-  const body = html`${pageHead(title)}
-    <p class="intro">${intro}</p>
-    ${listTable('list', headings, rows, t('No extension is installed.'))}`
+  const body = html`${pageHead(title)} ${introText(intro)}
+  ${listTable('list', headings, rows, t('No extension is installed.'))}`
   return { title, body }
 })

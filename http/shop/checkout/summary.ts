@@ -3,7 +3,7 @@
 import { html, raw } from 'hono/html'
 import type { CartItemView } from '../../../node/shop/carts/cart.ts'
 import { discountCodeLengthMax } from '../../../node/shop/discounts/discount.ts'
-import { hidden } from '../../core/ui/components.ts'
+import { hidden, textLink } from '../../core/ui/components.ts'
 import { privateThumbnail } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { decidesTax } from '../addresses/api-input.ts'
@@ -128,7 +128,7 @@ export function discountFields(checkout: PricedCheckout): Html {
   if (!node.discounts.hasAny() && applied === undefined && codeError === null)
     return html`<div id="discount"></div>`
   const orderLink =
-    codeError?.order && html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
+    codeError?.order && html` ${textLink(`/orders/${codeError.order}`, i18n.t('checkout.orderedLink'))}`
   const describe = (code: string) =>
     unusedCodeText(i18n, code, quoted) ||
     i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })

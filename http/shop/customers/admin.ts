@@ -82,7 +82,7 @@ function contactHtml({ branding }: AppContext, { email, account, addresses }: Cu
   const places = addresses.map((address) => addressHtml(branding.admin, address))
   return html`${section(
     t('Contact'),
-    html`<p class="breakable"><a href="mailto:${email}">${formatEmail(email)}</a></p>
+    html`<p class="breakable">${textLink(`mailto:${email}`, formatEmail(email))}</p>
       <p class="muted">
         ${account === null ? t('Has no account.') : account.hasPassword ? status : imported}
       </p>`,

@@ -17,7 +17,7 @@ import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
 import { capitalize } from '../../core/ui/admin-components.ts'
 import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
-import { badge, nextPageLink, textLink } from '../../core/ui/components.ts'
+import { badge, introText, nextPageLink, secondaryButton, textLink } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { checkbox, fieldGroup, listChecked, pair, section, toChecked } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -119,8 +119,7 @@ async function listView(visit: AdminVisit): Promise<View> {
     lengthMax: discountCodeLengthMax,
   })
   const search = html`<form class="filters" method="get" action="${path}">
-    ${searchField}
-    <button class="secondary">${t('Find')}</button>
+    ${searchField} ${secondaryButton(t('Find'))}
   </form>`
   const empty = isFiltered
     ? t('No codes found.')
@@ -142,10 +141,10 @@ function methodsInput(
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
   const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
   const prefix = 'method.'
-  const introText = t(
+  const explanation = t(
     'Without a method or a highest price, the code pays only for the cheapest delivery within your country.',
   )
-  const intro = html`<p class="intro">${introText}</p>`
+  const intro = introText(explanation)
   return new Input<string[] | undefined>({
     format: (methods = []) => toChecked(methods, prefix),
     parse: (typed) => listChecked(typed, prefix),
@@ -162,7 +161,7 @@ function methodsInput(
 function collectionsInput(shop: AppContext, named: readonly string[] = []): Input<string[] | undefined> {
   const handles = new Set([...named, ...shop.node.collections.all.map(({ handle }) => handle)])
   const prefix = 'collection.'
-  const intro = html`<p class="intro">${t('Choose none to cover all products.')}</p>`
+  const intro = introText(t('Choose none to cover all products.'))
   return new Input<string[] | undefined>({
     format: (chosen = []) => toChecked(chosen, prefix),
     parse(typed) {

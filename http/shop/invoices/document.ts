@@ -7,7 +7,7 @@ import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineAsset, coreAssets } from '../../core/ui/assets/sources.ts'
-import { factList } from '../../core/ui/components.ts'
+import { factList, tableRow } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -72,12 +72,7 @@ function taxesHtml({ caption, heads, rows }: Sheet['taxes']): Html | '' {
       </tr>
     </thead>
     <tbody>
-      ${rows.map(
-        (cells) =>
-          html`<tr>
-            ${cells.map((cell) => html`<td>${cell}</td>`)}
-          </tr>`,
-      )}
+      ${rows.map(tableRow)}
     </tbody>
   </table>`
 }

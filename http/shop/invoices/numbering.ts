@@ -1,11 +1,11 @@
 /** The endpoints and the form that set the prefixes and first numbers of documents. */
 
 import { z } from '@hono/zod-openapi'
-import { html } from 'hono/html'
 import { firstNumberMax, prefixLengthMax, prefixSchema } from '../../../node/shop/invoices/numbering.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { replaceSpec } from '../../core/routes/versions.ts'
+import { introText } from '../../core/ui/components.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
 import { pair, section } from '../../core/ui/forms/fields.ts'
 import { Invalid } from '../../core/ui/forms/input.ts'
@@ -95,7 +95,7 @@ export const numberingPages = editPages({
     return {
       title: t('Invoice numbers'),
       listLabel: t('Checkout'),
-      intro: html`<p class="intro">${intro}</p>`,
+      intro: introText(intro),
       fields: [
         section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices })),
         section(

@@ -5,6 +5,7 @@
 
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
+import { formatSignedMoney } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { addressLines } from '../addresses/address.ts'
 import { countryName } from '../addresses/countries.ts'
@@ -236,8 +237,7 @@ export function formatInvoiceTitle(i18n: I18n, { kind, number }: InvoiceHead): s
 
 /** Returns the texts of a document. It reads no setting: `i18n` must be that of the document. */
 export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
-  const money = (amount: number): string =>
-    `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), invoice.currency)}`
+  const money = (amount: number): string => formatSignedMoney(i18n, amount, invoice.currency)
   const source = { ...invoice, i18n, money, isTaxed: invoice.taxes.some(({ rate }) => rate !== '0') }
   return {
     seller: toSeller(source),

@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { emptyState, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden, itemList, select, textLink } from '../../core/ui/components.ts'
+import { hidden, itemList, secondaryButton, select, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
@@ -61,8 +61,7 @@ function monthForm(month: string, currentMonth: string): Html {
     action="${path}"
     aria-label="${t('Choose a month')}"
   >
-    ${select('month', t('Month'), choices, month)}
-    <button class="secondary">${t('Show')}</button>
+    ${select('month', t('Month'), choices, month)} ${secondaryButton(t('Show'))}
     <span
       >${link(-1, t('Previous month'))} · ${link(1, t('Next month'))} ·
       ${yearLink(month.slice(0, 4), t('Whole year'))}</span
@@ -199,7 +198,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
     <form class="filters" method="get" action="${path}#balances" aria-label="${t('Choose a day')}">
       ${hidden(toPeriodQuery(summary))}
       <input type="date" name="asOf" value="${asOf}" aria-label="${t('Day of the balances')}" required />
-      <button class="secondary">${t('Show balances')}</button>
+      ${secondaryButton(t('Show balances'))}
     </form>
     <dl class="figures">
       ${figure(t('Customers owe, shipped'), shippedUnpaid, 'status=&open=shipped-unpaid')}

@@ -8,7 +8,7 @@ import { type AdminVisit, adminPage, nonEmptyQuery } from '../../core/routes/adm
 import { checkQuery } from '../../core/routes/input.ts'
 import { tabs } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
-import { buttonLink, nextPageLink, notice } from '../../core/ui/components.ts'
+import { buttonLink, nextPageLink, notice, textLink } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -41,7 +41,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
   const shadowedNote = html`<small>${t('Not in use: the shop has a page at this URL.')}</small>`
   const rows = items.map(({ id, path, target }) => [
-    html`<a href="${listPath}/${id}">${path}</a> ${isShadowed(shop, path) ? shadowedNote : ''}`,
+    html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) ? shadowedNote : ''}`,
     target,
   ])
   const search = searchInput(q, { placeholder: t('Part of a URL'), lengthMax: queryTextLengthMax })

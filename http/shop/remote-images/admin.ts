@@ -88,7 +88,7 @@ function failuresHtml({ failures, next }: CopyStatus): Html | '' {
   const more =
     next === null
       ? ''
-      : html`<p><a href="${path}${toQueryString({ cursor: next })}">${t('More failures')}</a></p>`
+      : html`<p>${textLink(`${path}${toQueryString({ cursor: next })}`, t('More failures'))}</p>`
   return html`<header class="page-head">
       <h2>${t('Failures')}</h2>
       ${buttonForm(`${path}/retry`, t('Retry now'), 'secondary outline')}

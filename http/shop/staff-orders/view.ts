@@ -15,6 +15,7 @@ import { queryTextLengthMax } from '../../core/limits.ts'
 import { breadcrumb } from '../../core/ui/admin-components.ts'
 import { alert, factList, hidden, itemList } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
+import { formatSignedMoney } from '../../core/ui/format.ts'
 import {
   checkable,
   disclosure,
@@ -240,8 +241,7 @@ function termsHtml(page: DraftPage): Html {
 function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
   if (task.order === null) return ''
   const { current, balance } = preview
-  const money = (amount: number): string =>
-    `${amount < 0 ? '−' : ''}${shop.i18n.money(Math.abs(amount), task.order.currency)}`
+  const money = (amount: number): string => formatSignedMoney(shop.i18n, amount, task.order.currency)
   const isEdit = task.kind === 'edit'
   const credited = isEdit ? 0 : preview.credited
   const rest = balance - current.total + credited

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
+import { textLink } from '../../core/ui/components.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
@@ -12,7 +13,7 @@ export function dependentsNotice({ apiKeys }: AppContext, grantor: Pick<Staff, '
     ...keys.map(
       ({ name }) =>
         html`<li>
-          <a href="/admin/keys/${encodeURIComponent(name)}">${t('API key for {name}', { name })}</a>
+          ${textLink(`/admin/keys/${encodeURIComponent(name)}`, t('API key for {name}', { name }))}
         </li>`,
     ),
     ...invited.map(({ name }) => html`<li>${t('Invitation for {name}', { name })}</li>`),

@@ -46,7 +46,7 @@ function listView(visit: AdminVisit, message: Content): View {
   const rows = people
     .list()
     .map((person) => [
-      html`<a href="${path}/${person.id}">${person.name}</a><small>${formatEmail(person.email)}</small>`,
+      html`${textLink(`${path}/${person.id}`, person.name)}<small>${formatEmail(person.email)}</small>`,
       nameRole(person.role),
       describeLogin(visit.shop, person),
     ])

@@ -11,7 +11,7 @@ import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { markSensitive } from '../../core/routes/sensitive.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { hidden, warningNotice } from '../../core/ui/components.ts'
+import { hidden, secondaryButton, warningNotice } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
@@ -68,7 +68,7 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
     html`${name}<small>${relativeTime(shop, createdAt)}</small>`,
     confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })),
   ])
-  const content = html`${nameField}<button class="secondary">${t('Add a passkey')}</button>`
+  const content = html`${nameField}${secondaryButton(t('Add a passkey'))}`
   const addForm = passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
   return html`${rows.length === 0 ? '' : listTable('list', [], rows, '')} ${addForm}`
 }

@@ -79,7 +79,7 @@ export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }:
   return html`${page.items.map(
     (withdrawal) =>
       html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
-        ${describeWithdrawal(shop, withdrawal)} <a href="${path}/${withdrawal.id}">${t('View withdrawal')}</a>
+        ${describeWithdrawal(shop, withdrawal)} ${textLink(`${path}/${withdrawal.id}`, t('View withdrawal'))}
         ${badges(withdrawal)}
       </p>`,
   )}`
@@ -91,7 +91,7 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
   const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
-    html`<a href="${path}/${id}">${name}</a><small>${relativeTime(shop, receivedAt)}</small>`,
+    html`${textLink(`${path}/${id}`, name)}<small>${relativeTime(shop, receivedAt)}</small>`,
     html`${orderCell} ${statement?.items === undefined ? '' : html`<small>${t('Some items')}</small>`}`,
     badges(withdrawal),
   ]
@@ -165,7 +165,7 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
 
 function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   const search = (q: string, text: string): Html =>
-    html`<li><a href="/admin/orders${toQueryString({ status: '', q })}">${text}</a></li>`
+    html`<li>${textLink(`/admin/orders${toQueryString({ status: '', q })}`, text)}</li>`
   const number = findOrderNumber(statement?.order ?? '')
   const searches =
     statement &&

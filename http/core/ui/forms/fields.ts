@@ -143,6 +143,11 @@ export function fieldError(id: string, error: string | undefined): Html | '' {
   return error === undefined ? '' : html`<small class="error" id="${id}">${error}</small>`
 }
 
+/** Renders the error of a table row or a list item, if it has one. */
+export function rowError(error: string | undefined): Html | '' {
+  return error ? html`<small class="error">${error}</small>` : ''
+}
+
 /** Renders a form field with its label, hint and error message. The first invalid field gets the focus. */
 export function field({ typed, errors = {}, optional }: FormState, spec: Field): Html {
   const { name, label, autocomplete = 'off', isOptional = false, hint, suggestions } = spec

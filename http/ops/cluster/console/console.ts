@@ -6,7 +6,7 @@ import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { toVisibleAddress } from '../../../core/routes/audience.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { descriptionList } from '../../../core/ui/components.ts'
+import { descriptionList, textLink } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { chartsHtml } from './charts.ts'
 
@@ -151,7 +151,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
     <header>
       ${statusIconHtml(member)}
       <h3>
-        <a href="${url}/cluster">${node}</a>
+        ${textLink(`${url}/cluster`, node)}
         <small class="subline">${stateText(snapshot, member)}</small>
       </h3>
       <span class="roles chips">${renderRoles(member)}</span>

@@ -23,7 +23,7 @@ export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
     html`<li>
       ${addressHtml(i18n, address)}
       <div class="toolbar">
-        <a href="${addressBookPath}/${id}">${i18n.t('address.edit')}</a>
+        ${textLink(`${addressBookPath}/${id}`, i18n.t('address.edit'))}
         ${buttonForm(`${addressBookPath}/${id}/delete`, i18n.t('address.delete'), 'link')}
       </div>
     </li>`

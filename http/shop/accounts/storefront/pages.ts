@@ -14,7 +14,7 @@ import {
   type Visit,
 } from '../../../core/routes/page.ts'
 import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView, notice, textLink } from '../../../core/ui/components.ts'
+import { hidden, narrowView, notice, secondaryButton, textLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Inputs } from '../../../core/ui/forms/input.ts'
@@ -129,13 +129,13 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
     </form>
     <h2>${i18n.t('account.devices')}</h2>
     <form method="post" action="/account/logout">
-      <button class="secondary">${i18n.t('account.logOffAll')}</button>
+      ${secondaryButton(i18n.t('account.logOffAll'))}
       <small>${i18n.t('account.logOffAllText')}</small>
     </form>
     <h2>${i18n.t('account.delete')}</h2>
     <form method="post" action="/account/delete">
       ${usernameField(email)} ${password('password', 'entry.password')}
-      <button class="secondary">${i18n.t('account.deleteDo')}</button>
+      ${secondaryButton(i18n.t('account.deleteDo'))}
       <small>${i18n.t('account.deleteText')} ${retentionText(shop)}</small>
     </form>`
   return { ...narrowView(i18n.t('account.title'), body, 'narrow account'), profile }

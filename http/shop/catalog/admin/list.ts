@@ -78,7 +78,7 @@ function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice 
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
   if (query === '' || q !== undefined || untaxed !== undefined) return ''
   return html`<p class="needs-write">
-    <a href="/admin/add-collection${query}">${t('Save this filter as a collection')}</a>
+    ${textLink(`/admin/add-collection${query}`, t('Save this filter as a collection'))}
   </p>`
 }
 

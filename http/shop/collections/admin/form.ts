@@ -13,6 +13,7 @@ import { invalidField } from '../../../../node/util/field-errors.ts'
 import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
+import { introText } from '../../../core/ui/components.ts'
 import { slugify } from '../../../core/ui/format.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import {
@@ -101,8 +102,7 @@ function filterInput(input: InputTypes, { node }: AppContext) {
   )
   const layout = ({ categories, tags, vendors, minPrice, maxPrice }: InputFields<typeof parts>) =>
     html`<div class="rules">
-      <p class="intro">${intro}</p>
-      ${categories} ${tags} ${vendors} ${pair(minPrice, maxPrice)}
+      ${introText(intro)} ${categories} ${tags} ${vendors} ${pair(minPrice, maxPrice)}
     </div>`
   return input.group(parts, layout).onlyIf(({ type }) => type === 'filter')
 }

@@ -12,7 +12,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
-import { badge } from '../../../core/ui/components.ts'
+import { badge, introText } from '../../../core/ui/components.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
@@ -69,9 +69,9 @@ function listView(visit: AdminVisit, message: Html | ''): View {
     { a: linkTo('/admin/home') },
   )
   const body = html`${pageHead(t('Collections'), addLink(addPath, t('Add collection')))} ${message}
-    <p class="intro">${intro}</p>
-    ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}
-    ${links}`
+  ${introText(intro)}
+  ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}
+  ${links}`
   return settingsView(t('Collections'), body)
 }
 

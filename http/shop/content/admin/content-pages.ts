@@ -30,7 +30,7 @@ const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) =
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
   const links = html`<div class="toolbar">
-    <a href="/admin/theme/pages/${encodeURIComponent(page.name)}">${t('Edit sections')}</a>
+    ${textLink(`/admin/theme/pages/${encodeURIComponent(page.name)}`, t('Edit sections'))}
     ${textLink(contentPageHref(page), t('View in shop'))}
   </div>`
   const head = html`${breadcrumb(listPath, t('Pages'))} ${pageHead(page.title, links)}`

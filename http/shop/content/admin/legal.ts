@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { legalPageKinds, legalSetting, type LegalPageKind } from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { introText } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section, type Choice } from '../../../core/ui/forms/fields.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
@@ -86,7 +87,7 @@ export const legalPages = editPages({
     )
     return {
       title: t('Legal'),
-      intro: html`<p class="intro">${disclaimer}</p>`,
+      intro: introText(disclaimer),
       fields: html`${pagesSection} ${withdrawalSection}`,
     }
   },

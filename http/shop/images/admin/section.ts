@@ -5,7 +5,7 @@
 
 import { html } from 'hono/html'
 import type { FocalPoint } from '../../../../node/util/image.ts'
-import { disclosure, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { disclosure, rowError, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '../../../core/ui/forms/form-input.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
@@ -50,8 +50,7 @@ export function imageRow({ src, alt, focalPoint }: Image, index: number, remark 
         </button>
         <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
       </div>
-      ${disclosure(t('Focal point'), focalPointPicker(src, `${name}.point`, focalPoint))}
-      ${remark === '' ? '' : html`<small class="error">${remark}</small>`}
+      ${disclosure(t('Focal point'), focalPointPicker(src, `${name}.point`, focalPoint))} ${rowError(remark)}
     </div>
   </li>`
 }
@@ -88,7 +87,7 @@ export function imageSection(images: readonly Image[], error = ''): Html {
     data-texts="${JSON.stringify(getScriptTexts())}"
   >
     <h2>${t('Images')}</h2>
-    ${error === '' ? '' : html`<small class="error">${error}</small>`}
+    ${rowError(error)}
     <ol>
       ${images.map((image, index) => imageRow(image, index))}
     </ol>

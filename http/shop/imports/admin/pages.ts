@@ -10,7 +10,7 @@ import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, toSentence } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { alert, buttonLink, hidden, textLink } from '../../../core/ui/components.ts'
+import { alert, buttonLink, hidden, secondaryButton, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import { disclosure, field, type Choice, type Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
@@ -206,12 +206,11 @@ function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewe
   const choices = Object.entries(fileKinds).map(([name, { label }]) => [name, t(label)] as const)
   const forms = html`<form method="post" action="${importHref(id)}" class="kind-form needs-write">
       ${field({ typed: { kind }, optional: '' }, { name: 'kind', label: t('The file has'), choices })}
-      <button class="secondary">${t('Change kind')}</button>
+      ${secondaryButton(t('Change kind'))}
     </form>
     <form method="post" action="${importHref(id)}" class="columns-form needs-write">
       ${hidden({ kind })} ${kind === 'subscribers' ? consentFields(columns) : ''}
-      ${columnSelects(fileKinds[kind].fields, columns)}
-      <button class="secondary">${t('Update preview')}</button>
+      ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
     </form>`
   return html`<div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`
 }

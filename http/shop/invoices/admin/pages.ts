@@ -14,7 +14,7 @@ import { listLimitMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { buttonLink, table, narrowView } from '../../../core/ui/components.ts'
+import { buttonLink, secondaryButton, table, narrowView } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -76,7 +76,7 @@ function issueForm({ node }: AppContext, order: OrderRecord): Html {
   return html`<p>${t('No invoice yet.')} ${hint}</p>
     <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
       <p><small>${t('An invoice can’t be changed or deleted, so check the address first.')}</small></p>
-      <button class="secondary">${t('Issue invoice')}</button>
+      ${secondaryButton(t('Issue invoice'))}
     </form>`
 }
 

@@ -8,7 +8,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { quietNotice } from '../../../core/ui/components.ts'
+import { quietNotice, secondaryButton } from '../../../core/ui/components.ts'
 import { disclosure } from '../../../core/ui/forms/fields.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -37,7 +37,7 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
     <p>
       <small> ${explanation} </small>
     </p>
-    <button class="secondary">${t('Withdraw and issue anew')}</button>
+    ${secondaryButton(t('Withdraw and issue anew'))}
   </form>`
   const content = (await isOutdated(shop, order, number))
     ? html`${quietNotice(t('{number} has the name and address from before your correction.', { number }))}

@@ -7,7 +7,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { descriptionList, textLink } from '../../../core/ui/components.ts'
+import { descriptionList, introText, textLink } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { type Content, disclosure } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
@@ -55,7 +55,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
     ${pageHead(mail.subject, shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : '')}
     ${message} ${facts}
     <iframe src="${href}/html" sandbox="${sandbox}" title="${t('Email preview')}"></iframe>
-    <p class="intro">${t('The preview uses the shop’s current branding and settings.')}</p>
+    ${introText(t('The preview uses the shop’s current branding and settings.'))}
     ${disclosure(t('Plain text'), html`<pre>${mail.text}</pre>`)}
   </div>`
   return { title: t('Email preview'), body }

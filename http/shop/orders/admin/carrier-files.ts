@@ -11,7 +11,7 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/
 import { parseJson, check, checkQuery } from '../../../core/routes/input.ts'
 import { bestEffort, readForm } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, itemList, table, textLink } from '../../../core/ui/components.ts'
+import { alert, hidden, itemList, secondaryButton, table, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import {
   checkable,
@@ -150,7 +150,7 @@ function columnsForm(typed: FormValues, bytes: Buffer, { header }: CsvFile, isOp
   >
     ${hidden({ carrier, hasLeft, base64: bytes.toString('base64') })}
     ${columnSelects(trackingFileFields, mapColumns(header, trackingFileFields))}
-    <button class="secondary">${t('Update preview')}</button>
+    ${secondaryButton(t('Update preview'))}
   </form>`
   return html`<div class="box">${disclosure(t('Choose columns'), form, isOpen)}</div>`
 }

@@ -15,6 +15,7 @@ import type { Permission } from '../../../core/auth/roles.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { rowCheckbox } from '../../../core/ui/admin-lists.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
+import { rowError } from '../../../core/ui/forms/fields.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatRevision } from '../serializers.ts'
@@ -157,7 +158,7 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     const amount = action.amount?.read(order) ?? getCurrent(order).total
     const reason = obstacle ?? errors?.get(id)
     const revision = hidden({ [`revision.${id}`]: formatRevision(shop, order) })
-    const error = reason === undefined ? '' : html`<small class="error">${reason}</small>`
+    const error = rowError(reason)
     return [
       obstacle === null ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revision}` : '',
       orderLink(order),

@@ -17,7 +17,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { quietNotice, warningNotice } from '../../../core/ui/components.ts'
+import { quietNotice, secondaryButton, warningNotice } from '../../../core/ui/components.ts'
 import { checkable, section } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
@@ -65,7 +65,7 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
   const anyway = ['true', t('Reopen it although its stock is sold or its code is used up')] as const
   const fields = html`<p>${t('You can reopen this order. It takes its items from stock again.')} ${money}</p>
     ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
-    <button class="secondary">${t('Reopen order')}</button>`
+    ${secondaryButton(t('Reopen order'))}`
   return section(isExpired(order) ? t('Expired') : t('Canceled'), stepForm(shop, order, 'reopened', fields))
 }
 

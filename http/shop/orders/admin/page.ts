@@ -13,7 +13,14 @@ import { check } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
-import { alert, quietNotice, table, textLink, warningNotice } from '../../../core/ui/components.ts'
+import {
+  alert,
+  quietNotice,
+  secondaryButton,
+  table,
+  textLink,
+  warningNotice,
+} from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { checkable, section, type Content, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -176,7 +183,7 @@ function cancelForm(
       ${order.payment === undefined || order.exchangeFor ? '' : t(advice)}
     </p>
     ${order.exchangeFor && returnQuestion(order.exchangeFor, isLimited)} ${restockCheckbox({})}
-    <button class="secondary">${t('Yes, cancel order')}</button>`
+    ${secondaryButton(t('Yes, cancel order'))}`
   return actionMenu(t('Cancel order'), [stepForm(shop, order, 'cancelled', fields)])
 }
 

@@ -31,6 +31,7 @@ import {
   textLink,
   warningNotice,
 } from '../../../core/ui/components.ts'
+import { formatSignedMoney } from '../../../core/ui/format.ts'
 import {
   hasErrors,
   type FormState,
@@ -170,9 +171,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
     quote.pricesIncludeTax ? t('Amount off') : t('Amount off, before tax'),
   ]
   return html`<section class="box">
-      <h2>
-        ${t('Items')} <small><a href="${refundHref(order)}?all=true">${t('Select all')}</a></small>
-      </h2>
+      <h2>${t('Items')} <small>${textLink(`${refundHref(order)}?all=true`, t('Select all'))}</small></h2>
       ${table('list amounts returns', heads, rows)} ${restockCheckbox(state.typed)}
       ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', returnLabel) : ''}
       ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
@@ -233,8 +232,7 @@ function summaryHtml(
         ${Object.values(errors)[0] ?? t('Select items or shipping, or enter an amount.')}
       </p>
       ${update}`
-  const money = (amount: number): string =>
-    `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), order.currency)}`
+  const money = (amount: number): string => formatSignedMoney(i18n, amount, order.currency)
   const total = refund > 0 ? refund : goods.total + extra
   const balance = getExpectedLedger(order).balance - total
   const outcome =

@@ -11,7 +11,7 @@ import { check, computeCommandId } from '../../../core/routes/input.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
 import { rowCheckbox, selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
-import { datalist } from '../../../core/ui/forms/fields.ts'
+import { datalist, rowError } from '../../../core/ui/forms/fields.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { carrierNames, findCarrier, splitTracking, toTracking } from '../carriers.ts'
@@ -103,7 +103,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
           autocomplete="off"
           aria-label="${t('Tracking number for {order}', { order: formatOrderNumber(order) })}"
           placeholder="${t('Tracking number')}"
-        />${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
+        />${rowError(reason)}`,
     ]
   })
   const heads = [selectAllCheckbox(), t('Order'), t('Ship to'), t('Items'), t('Tracking number')]

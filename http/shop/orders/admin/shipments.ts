@@ -27,7 +27,7 @@ import { sum } from '../../../../node/util/lists.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { badge, hidden, itemList, table } from '../../../core/ui/components.ts'
+import { badge, hidden, itemList, secondaryButton, table, textLink } from '../../../core/ui/components.ts'
 import {
   disclosure,
   section,
@@ -156,7 +156,7 @@ export function parcelLeftCard(
     html`<p>${effect}</p>`,
     unitsTable(shop, order, state, true),
     isPickup(order) ? '' : trackingFields(state),
-    html`<button class="secondary">${t('Record shipment')}</button>`,
+    secondaryButton(t('Record shipment')),
   )
   return html`<section class="box">
     ${disclosure(t('Has a parcel left with canceled items?'), form, isTyped)}
@@ -171,12 +171,7 @@ function nameAction(order: OrderRecord, isEarly: boolean): string {
 
 /** Renders the form for a merchant who provides a service before it is paid. */
 function completionCard(shop: AppContext, order: OrderRecord): Html {
-  const form = stepForm(
-    shop,
-    order,
-    'shipped',
-    html`<button class="secondary">${t('Complete without payment')}</button>`,
-  )
+  const form = stepForm(shop, order, 'shipped', secondaryButton(t('Complete without payment')))
   return section(
     t('Nothing to ship'),
     disclosure(t('Complete it now'), form),
@@ -231,7 +226,7 @@ export async function shipCard(
     isEarly || getDeadline(order) !== null ? html`<p>${unpaid}</p>` : '',
     hasInStock
       ? html`<p>
-          <a href="${orderHref(order.id)}?ship=in-stock">${t('Select only the items that were in stock')}</a>
+          ${textLink(`${orderHref(order.id)}?ship=in-stock`, t('Select only the items that were in stock'))}
         </p>`
       : '',
     isNext ? form : disclosure(t('Ship it anyway'), form, isTyped),
@@ -249,14 +244,7 @@ function shipmentForms(
   const { carrier = '', url = '' } = shipment
   const stored = { carrier, url, tracking: listTrackingNumbers(shipment).join(', ') }
   const fields = trackingFields(isTyped ? failed : { typed: stored, optional: '' })
-  const correction = stepForm(
-    shop,
-    order,
-    'shipped',
-    number,
-    fields,
-    html`<button class="secondary">${t('Save')}</button>`,
-  )
+  const correction = stepForm(shop, order, 'shipped', number, fields, secondaryButton(t('Save')))
   const cancellationEffect = t(
     'Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.',
   )
@@ -268,7 +256,7 @@ function shipmentForms(
     html`<p>
         ${cancellationEffect} ${shipment.overshipped && t('The overshipped items go back into stock.')}
       </p>
-      <button class="secondary">${t('Yes, cancel shipment')}</button>`,
+      ${secondaryButton(t('Yes, cancel shipment'))}`,
   )
   const restocking = stepForm(
     shop,
@@ -276,7 +264,7 @@ function shipmentForms(
     'shipment-cancelled',
     number,
     hidden({ onlyOvershipped: 'true' }),
-    html`<p><button class="secondary">${t('Restock overshipped items')}</button></p>`,
+    html`<p>${secondaryButton(t('Restock overshipped items'))}</p>`,
   )
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
   return html`${shipment.overshipped && restocking}

@@ -25,7 +25,15 @@ import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../c
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden, nextPageLink, notice, table, textLink } from '../../../core/ui/components.ts'
+import {
+  alert,
+  hidden,
+  nextPageLink,
+  notice,
+  secondaryButton,
+  table,
+  textLink,
+} from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -116,7 +124,7 @@ function cancelForm(i18n: I18n, order: OrderRecord): Html {
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
       <p>${isRequest ? request : `${i18n.t('order.cancelAsk')} ${refund}`}</p>
-      <button class="secondary">${i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo')}</button>
+      ${secondaryButton(i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo'))}
     </form>
   </details>`
 }
@@ -237,7 +245,7 @@ async function saveAddressLink(shop: AppContext, shopper: Shopper, { id, contact
   const saved = await savedAddresses(shop, shopper)
   if (saved.some((address) => addressLines(shop.i18n, address).join('\n') === lines)) return ''
   return await html`<p>
-    <a href="/account/addresses/new?order=${id}">${shop.i18n.t('order.saveAddress')}</a>
+    ${textLink(`/account/addresses/new?order=${id}`, shop.i18n.t('order.saveAddress'))}
   </p>`
 }
 

@@ -19,7 +19,7 @@ import {
 } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { warningNotice } from '../../../core/ui/components.ts'
+import { secondaryButton, warningNotice } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../core/ui/i18n/errors.ts'
@@ -194,7 +194,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
     <p>
       <small>${t('If you withdraw a queued refund, its credit stays, and the money is due again.')}</small>
     </p>
-    <button class="secondary">${t('Withdraw queued refund')}</button>
+    ${secondaryButton(t('Withdraw queued refund'))}
   </form>`
   if (sessions.length === 0) return ''
   const card = html`<ol class="history ledger">

@@ -11,7 +11,7 @@ import { paymentTermDaysDefault, paymentTermDaysMax } from '../../../../node/sho
 import { isCountry } from '../../../../node/util/countries.ts'
 import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { hidden } from '../../../core/ui/components.ts'
+import { hidden, textLink } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import {
   field,
@@ -175,7 +175,7 @@ function invoicingHtml({ node }: AppContext): Html {
     country === 'FR'
       ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.')
       : ''
-  return html`<p><a href="${path}/invoice-numbers">${t('Invoice numbers')}</a></p>
+  return html`<p>${textLink(`${path}/invoice-numbers`, t('Invoice numbers'))}</p>
     <p class="${isAffected ? 'notice warning' : 'muted'}">${eInvoicing} ${siren}</p>`
 }
 

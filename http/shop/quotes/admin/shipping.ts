@@ -13,7 +13,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther, readForm } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
-import { buttonLink, hidden, table } from '../../../core/ui/components.ts'
+import { buttonLink, hidden, introText, table, textLink } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
 import { asPair, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
 import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
@@ -72,8 +72,9 @@ function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
       ? ''
       : html`<small>${t('Free from {amount}', { amount: formatMoney(shop, freeFrom) })}</small>`
   return [
-    html`<a href="${path}/${fingerprint(rate)}">${name}</a
-      ><small>${[rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · ')}</small>`,
+    html`${textLink(`${path}/${fingerprint(rate)}`, name)}<small
+        >${[rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · ')}</small
+      >`,
     html`${describeConditions(shop, rate)}`,
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
   ]
@@ -140,7 +141,7 @@ function listView({ shop }: AdminVisit, message: Content): View {
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
     <header class="page-head">
-      <p class="intro">${intro}</p>
+      ${introText(intro)}
       <div class="toolbar needs-write">${buttonLink(`${path}/new`, t('shipping|Add rate'))}</div>
     </header>
     ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))}

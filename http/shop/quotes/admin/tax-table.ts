@@ -11,7 +11,7 @@ import { decodeFile } from '../../../core/csv/encoding.ts'
 import { Header } from '../../../core/csv/table.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { hidden, notice, textLink } from '../../../core/ui/components.ts'
+import { hidden, introText, notice, textLink } from '../../../core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '../../../core/ui/forms/columns.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field } from '../../../core/ui/forms/fields.ts'
@@ -67,8 +67,7 @@ const tablePages = editPages({
     return {
       title: t('Edit all tax rates'),
       listLabel: t('settings|Tax'),
-      intro: html`${countryReminder(shop.node.quotes.settings().value)}
-        <p class="intro">${instructions}</p>`,
+      intro: html`${countryReminder(shop.node.quotes.settings().value)} ${introText(instructions)}`,
       fields: rates,
     }
   },
@@ -120,8 +119,7 @@ const importPages = editPages({
     return {
       title: t('Import tax rates'),
       listLabel: t('settings|Tax'),
-      intro: html`${countryReminder(shop.node.quotes.settings().value)}
-        <p class="intro">${instructions}</p>`,
+      intro: html`${countryReminder(shop.node.quotes.settings().value)} ${introText(instructions)}`,
       fields: file,
       buttons: html`<button>${t('verb|Import')}</button> ${textLink(listPath, t('Cancel'))}`,
     }

@@ -15,7 +15,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
-import { nextPageLink, select, textLink } from '../../../core/ui/components.ts'
+import { introText, nextPageLink, secondaryButton, select, textLink } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
 import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
@@ -165,8 +165,8 @@ function overview(shop: AppContext, message: Content): View {
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
       ${select('country', t('Country of the new rate'), choices, settings.country ?? '')}
       <button>${t('tax|Add rate')}</button>
-      <a href="${path}/table">${t('Edit all rates as a table')}</a>
-      <a href="${path}/import">${t('Import a file')}</a>
+      ${textLink(`${path}/table`, t('Edit all rates as a table'))}
+      ${textLink(`${path}/import`, t('Import a file'))}
     </form>
     <section class="box">
       ${listTable('list amounts', heads, rows, t('You have no tax rates, so no tax is charged.'))}
@@ -202,9 +202,7 @@ function importedHtml(shop: AppContext, rates: readonly TaxRate[]): Html {
   const rows = rates.map((rate) => rateRow(shop, rate, html`${describePlace(rate)}`))
   return html`<section class="box">
     <h2>${t('Imported rates')}</h2>
-    <p class="intro">
-      ${t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize })}
-    </p>
+    ${introText(t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize }))}
     ${ratesTable(rows, '')}
   </section>`
 }
@@ -239,8 +237,7 @@ function countryView(visit: AdminVisit, message: Content): View {
     lengthMax: 100,
   })
   const search = html`<form class="filters" method="get" action="${listPath}">
-    ${searchField}
-    <button class="secondary">${t('Find')}</button>
+    ${searchField} ${secondaryButton(t('Find'))}
   </form>`
   const title = t('Tax: {country}', { country: nameCountry(country) })
   const body = html`${breadcrumb(path, t('settings|Tax'))}

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { actorSchema } from '../../util/actor.ts'
 import { auditedSchema } from '../../util/audit.ts'
-import { text } from '../../util/id-schemas.ts'
+import { createSearchPageSchema, text } from '../../util/id-schemas.ts'
 
 /** An entry of the audit log. It never holds a secret, or the personal data of a customer. */
 const auditEntrySchema = z.object({ at: text(), actor: actorSchema, ...auditedSchema.shape })
@@ -24,11 +24,6 @@ export const auditQuerySchema = z.object({
 export type AuditQuery = z.infer<typeof auditQuerySchema>
 
 /** A page of entries. A long search may return a short page that still has a `next`. */
-export const auditPageSchema = z.object({
-  items: z.array(auditEntrySchema),
-  next: text().nullable(),
-  /** Set while the index is being built. */
-  isIndexing: z.literal(true).optional(),
-})
+export const auditPageSchema = createSearchPageSchema(auditEntrySchema)
 /** A page of the audit log. */
 export type AuditPage = z.infer<typeof auditPageSchema>

@@ -6,7 +6,7 @@ import { dryRun } from '../../core/state/apply.ts'
 import { limitChanges } from '../../util/audit.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { hasErrorCode, SoukError } from '../../util/errors.ts'
-import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
+import { createPageSchema, handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
 import { trackReads, trackValue } from '../../util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
@@ -52,7 +52,7 @@ const historyQuery = query('catalog-history', {
     limit: z.int().min(1).max(200),
     cursor: text().max(500).optional(),
   }),
-  response: z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() }),
+  response: createPageSchema(catalogHistoryEntrySchema),
 })
 
 type CatalogOptions = Core<CatalogRows> & {

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { contactSchema } from '../../../crdt/order-details.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { createSearchPageSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 import { accountRecordSchema } from '../accounts/account.ts'
 
@@ -71,12 +71,7 @@ export const customerQuerySchema = z.object({
 export type CustomerQuery = z.infer<typeof customerQuerySchema>
 
 /** A page of customers. A long search may return a short page that still has a `next`. */
-export const customerPageSchema = z.object({
-  items: z.array(customerSchema),
-  next: text().nullable(),
-  /** Set for a search while its index is being built. */
-  isIndexing: z.literal(true).optional(),
-})
+export const customerPageSchema = createSearchPageSchema(customerSchema)
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
 

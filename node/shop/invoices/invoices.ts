@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
 import { SoukError } from '../../util/errors.ts'
-import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { createPageSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { setNumbering } from './commands.ts'
 import {
@@ -30,7 +30,7 @@ const getQuery = query('invoice', {
 const pageQuery = query('invoices', {
   level: 1,
   request: z.object({ query: invoiceQuerySchema }),
-  response: z.object({ items: z.array(invoiceSchema), next: text().nullable() }),
+  response: createPageSchema(invoiceSchema),
 })
 const headsQuery = query('invoices-of-order', {
   level: 1,

@@ -3,7 +3,7 @@ import type { Core } from '../../core/core.ts'
 import { query } from '../../core/module.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import { SoukError } from '../../util/errors.ts'
-import { text } from '../../util/id-schemas.ts'
+import { createPageSchema } from '../../util/id-schemas.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import type { OrderService } from '../orders/orders.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
@@ -29,7 +29,7 @@ const getQuery = query('withdrawal', {
 const pageQuery = query('withdrawals', {
   level: 1,
   request: z.object({ query: withdrawalQuerySchema }),
-  response: z.object({ items: z.array(withdrawalSchema), next: text().nullable() }),
+  response: createPageSchema(withdrawalSchema),
 })
 const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
 

@@ -5,7 +5,7 @@ import { formatInstant } from '../../../core/log/outcome.ts'
 import type { QueryOptions } from '../../../core/log/reads.ts'
 import { query } from '../../../core/module.ts'
 import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '../../../util/errors.ts'
-import { orderIdSchema, userIdSchema, text } from '../../../util/id-schemas.ts'
+import { createSearchPageSchema, orderIdSchema, userIdSchema } from '../../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
 import { indexBy } from '../../../util/lists.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
@@ -51,11 +51,7 @@ const orderQuery = query('order', {
 const pageQuery = query('orders', {
   level: 1,
   request: orderPageQuerySchema,
-  response: z.object({
-    items: z.array(orderRecordSchema),
-    next: text().nullable(),
-    isIndexing: z.literal(true).optional(),
-  }),
+  response: createSearchPageSchema(orderRecordSchema),
 })
 const summaryQuery = query('order-summary', {
   level: 1,

@@ -35,6 +35,7 @@ import {
   trackingFileFields,
   trackingFileLimits,
   trackingOutcomes,
+  trackingRowSchema,
   type TrackingResult,
 } from '../shipping/tracking-file.ts'
 import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
@@ -197,17 +198,7 @@ async function preview({ shop, context, staff }: AdminVisit): Promise<View> {
   return await attempt(open, (message) => carrierView(shop, message, carrier))
 }
 
-const rowsSchema = z
-  .array(
-    z.object({
-      line: z.int(),
-      reference: z.string(),
-      tracking: z.string(),
-      carrier: z.string(),
-      url: z.string(),
-    }),
-  )
-  .max(trackingFileLimits.rows)
+const rowsSchema = z.array(trackingRowSchema).max(trackingFileLimits.rows)
 
 async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)

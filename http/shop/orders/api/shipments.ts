@@ -22,6 +22,7 @@ import {
   readTrackingRows,
   trackingFileLimits,
   trackingOutcomes,
+  trackingRowSchema,
 } from '../shipping/tracking-file.ts'
 import { commit } from './changes.ts'
 
@@ -69,11 +70,7 @@ const pickListResponse = responseObject('PickList', {
 const trackingResponse = responseObject('TrackingImport', {
   rows: z.array(
     z.object({
-      line: z.int(),
-      reference: z.string(),
-      tracking: z.string(),
-      carrier: z.string(),
-      url: z.string(),
+      ...trackingRowSchema.shape,
       order: z.string().nullable().describe('The order’s id'),
       outcome: z
         .enum(Object.keys(trackingOutcomes))

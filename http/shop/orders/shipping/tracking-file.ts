@@ -4,6 +4,7 @@
  */
 
 import { Readable } from 'node:stream'
+import { z } from 'zod'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
 import {
@@ -85,8 +86,16 @@ export const trackingOutcomes = {
 } as const
 type Outcome = keyof typeof trackingOutcomes
 
+/** Validates a `TrackingRow`. */
+export const trackingRowSchema = z.object({
+  line: z.int(),
+  reference: z.string(),
+  tracking: z.string(),
+  carrier: z.string(),
+  url: z.string(),
+})
 /** A row of the file, with its line number. */
-export type TrackingRow = { line: number; reference: string; tracking: string; carrier: string; url: string }
+export type TrackingRow = z.infer<typeof trackingRowSchema>
 /** A row with its order, as it was before the import. */
 export type TrackingResult = TrackingRow & { order: OrderRecord | null; outcome: Outcome }
 

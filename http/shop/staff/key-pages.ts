@@ -8,7 +8,7 @@ import { check } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
-import { listTable } from '../../core/ui/admin-lists.ts'
+import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { textLink } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import { section, type Content } from '../../core/ui/forms/fields.ts'
@@ -108,11 +108,8 @@ function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): H
     t('The key then counts as created by you. Whoever knows its secret can still use it.'),
   )
   return html`${breadcrumb(path, t('API keys'))}
-    <header class="page-head">
-      <h1>${name} ${creatorHtml(shop, key)}</h1>
-      ${revokeButton}
-    </header>
-    ${message} ${dependentsNotice(shop, { kind: 'key', id: key.id })}
+    ${pageHead(html`${name} ${creatorHtml(shop, key)}`, revokeButton)} ${message}
+    ${dependentsNotice(shop, { kind: 'key', id: key.id })}
     <section class="box">${form}</section>
     ${key.byPerson === undefined && key.grantedBy === undefined ? '' : adoptButton}`
 }

@@ -113,10 +113,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
       t(deleteWarning),
       revision,
     )
-  const heading = html`<header class="page-head">
-    <h1>${title} ${page.badge}</h1>
-    ${isNew ? '' : remove}
-  </header>`
+  const heading = pageHead(html`${title} ${page.badge}`, isNew ? '' : remove)
   const head =
     page.head ??
     (listHref ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading] : settingsHead(shop, action))

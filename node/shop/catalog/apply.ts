@@ -6,6 +6,7 @@ import { fieldChangesMax } from '../../util/audit.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
 import { findMissingField } from '../../util/json.ts'
+import { indexBy } from '../../util/lists.ts'
 import { withValues, type Message } from '../../util/message.ts'
 import { describeUnknownField } from '../../util/stored.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
@@ -166,7 +167,7 @@ function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
 function describeSurprises(before: Product | null, { variants }: Product): Partial<ProductOutcome> {
   const notable = variants.filter((variant) => !variant.taxable || exceedsPriorPrice(variant))
   if (notable.length === 0) return {}
-  const earlier = new Map(before?.variants.map((variant) => [variant.id, variant]))
+  const earlier = indexBy(before?.variants ?? [], 'id')
   const isRepriced = ({ id, price, compareAtPrice }: Variant): boolean =>
     price.amount !== earlier.get(id)?.price.amount ||
     compareAtPrice?.amount !== earlier.get(id)?.compareAtPrice?.amount

@@ -6,6 +6,7 @@
 import { formatInstant } from '../../core/log/outcome.ts'
 import { dayMs } from '../../util/durations.ts'
 import type { VariantId } from '../../util/ids.ts'
+import { indexBy } from '../../util/lists.ts'
 import { withValues } from '../../util/message.ts'
 import type { ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
@@ -107,7 +108,7 @@ export function applySaleRules(
   { nowMs, trustsCompareAtPrices }: { readonly nowMs: number; readonly trustsCompareAtPrices: boolean },
 ): { readonly variants: Variant[]; readonly histories: PriceHistories } | Rejection {
   const nowSeconds = Math.floor(nowMs / 1_000)
-  const byId = new Map(earlier?.product.variants.map((variant) => [variant.id, variant]))
+  const byId = indexBy(earlier?.product.variants ?? [], 'id')
   const wasOffered = earlier?.product.status === 'active'
   const result = { variants: [] as Variant[], histories: new Map<VariantId, PriceHistory>() }
   for (const merged of variants) {

@@ -13,6 +13,7 @@ import {
 } from '../../../../../node/shop/catalog/variant.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
+import { indexBy } from '../../../../../node/util/lists.ts'
 import { getIssueMessage } from '../../../../../node/util/message.ts'
 import type { Metadata } from '../../../../../node/util/metadata.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
@@ -260,8 +261,8 @@ export function toPatch(
   stored: Draft | null,
   base: ProductFields | null,
 ): PatchResult {
-  const storedById = new Map(stored?.variants.map((variant) => [variant.id, variant]))
-  const baseById = new Map(base?.variants.map((variant) => [variant.id, variant]))
+  const storedById = indexBy(stored?.variants ?? [], 'id')
+  const baseById = indexBy(base?.variants ?? [], 'id')
   const currency = getAmountFormat(shop)
   const conversion: Conversion = { shop, draft, stored, storedById, baseById, currency, errors: {} }
   const { errors } = conversion

@@ -107,7 +107,10 @@ export const incarnationIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as 
 /** A client's id: a keyed hash of its IPv4 address or IPv6 /48. */
 export const clientIdSchema = text().min(1).max(64)
 
-/** Returns the schema of a page of a list. `next` is the cursor of the following page, or null on the last. */
+/**
+ * Returns the schema of a page of a list. `next` is the cursor of the following page, or null on the last
+ * page.
+ */
 export function createPageSchema<Item extends z.ZodType>(item: Item) {
   return z.object({ items: z.array(item), next: text().nullable() })
 }

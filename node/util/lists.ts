@@ -25,8 +25,8 @@ export function indexBy<Item, Key extends keyof Item>(items: Iterable<Item>, key
 type Comparator<Item> = (one: Item, other: Item) => number
 
 /**
- * Returns a comparator for `sort` that puts the item with the smallest key first. Strings are compared by code
- * unit, so the order does not depend on the locale. Items with equal keys keep their order.
+ * Returns a comparator for `sort` that puts the item with the smallest key first. Strings are compared by
+ * code unit, so the order does not depend on the locale. Items with equal keys keep their order.
  */
 export function ascending<Item>(getKey: (item: Item) => number | string): Comparator<Item> {
   return (one, other) => {

@@ -2,7 +2,6 @@
 
 import { z } from '@hono/zod-openapi'
 import type { RecordKind, Stored } from '../../../node/api.ts'
-import { getId } from '../../../node/shop/records/kind.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Permission } from '../auth/roles.ts'
@@ -26,6 +25,10 @@ type Options = {
 
 function toResult({ value, revision }: Stored<unknown>): JsonResult {
   return new JsonResult(value, toEtagHeader(revision))
+}
+
+function getId({ idField }: { readonly idField: string }, record: unknown): string {
+  return (record as Record<string, string>)[idField]!
 }
 
 function listEndpoint<Value>(path: string, kind: RecordKind<Value>, read: Permission, response: z.ZodType) {

@@ -5,7 +5,6 @@
  */
 
 import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '../../shop/payments/gateway.ts'
-import { sumBy } from '../../util/lists.ts'
 import {
   findToken,
   isHeld,
@@ -221,7 +220,8 @@ function listHolds({ fund_movements: movements = [] }: Dispute): (Money | undefi
 function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) {
   const disputes = all.filter((one) => one !== null)
   // A dispute may show its hold later than the order does.
-  const hasMore = holds.length > sumBy(disputes, (one) => Math.max(1, listHolds(one).length))
+  const hasMore =
+    holds.length > disputes.reduce((total, one) => total + Math.max(1, listHolds(one).length), 0)
   const pending = holds.findLast(({ status }) => hasMore && status !== 'FAILED' && status !== 'CANCELLED')
   const isOpen = disputes.some(({ status }) => status !== 'RESOLVED')
   const held = isOpen ? undefined : (pending ?? unit.payments?.captures?.find(isHeld))?.amount

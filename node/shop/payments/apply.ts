@@ -11,7 +11,7 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { sumBy } from '../../util/lists.ts'
 import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
-import { noSuchOrder, orderHasChanged, type TransitionBody } from '../orders/changes/order-change.ts'
+import type { TransitionBody } from '../orders/changes/order-change.ts'
 import { isInReview, putInReview, withHold } from '../orders/ledger/holds.ts'
 import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
 import { findByReference, listVoidable } from '../orders/ledger/references.ts'
@@ -171,7 +171,7 @@ export function applySession(
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null || before.number === null) return noSuchOrder()
+  if (before === null || before.number === null) return failed('not-found', 'no such order')
   const nowMs = tables.clusterTimeMs()
   const record = mergeSession(tables.payments.get(id), session, nowMs)
   const isUnwanted =
@@ -302,7 +302,7 @@ export function applyRefundWithdrawal(
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null) return noSuchOrder()
+  if (before === null) return failed('not-found', 'no such order')
   const record = tables.payments.get(id)
   const isWithdrawn = (refund: Refund): boolean =>
     canWithdraw(refund, before, removed.includes(findSession(record, refund.payment)!.gateway))
@@ -386,7 +386,7 @@ export function applyRefundRequest(
 ): ApplyOutcome<OrderRecord> {
   const { order: id, by: name, reference, revision, restock } = body
   const order = tables.orders.get(id)
-  if (order === null) return noSuchOrder()
+  if (order === null) return failed('not-found', 'no such order')
   const { history, status } = order
   const record = tables.payments.get(id)
   const known = history.findIndex(
@@ -401,7 +401,8 @@ export function applyRefundRequest(
   // one.
   if (history.some((entry) => entry.status === 'refunded' && entry.reference === reference))
     return applyTransition(tables, { ...body, to: 'refunded' }, position)
-  if (revision !== undefined && revision !== history.length) return orderHasChanged(status)
+  if (revision !== undefined && revision !== history.length)
+    return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planTransition({ ...body, to: 'refunded' }, order)
   if ('problem' in plan) return failed('conflict', plan.problem, toErrorData(plan, status))
   if (isRefundBarred(record, order)) return failed('conflict', disputedProblem, { status })

@@ -17,7 +17,7 @@ import {
   settleAhead,
   withRepricing,
 } from '../orders/changes/apply-change.ts'
-import { noSuchOrder, orderHasChanged, transitionBody } from '../orders/changes/order-change.ts'
+import { transitionBody } from '../orders/changes/order-change.ts'
 import { findReissueProblem, reissueInvoice } from '../orders/changes/reissue.ts'
 import { restartDeadline } from '../orders/changes/reopening.ts'
 import { resultByReference } from '../orders/commands.ts'
@@ -66,11 +66,12 @@ function applyDraft(
   subject: Subject | null,
   apply: (subject: Subject, plan: DraftPlan) => Outcome,
 ): Outcome {
-  if (subject === null) return noSuchOrder()
+  if (subject === null) return failed('not-found', 'no such order')
   const { draft, base } = subject
   const { revision } = draft.edit ?? draft.exchange ?? {}
   const status = base?.status ?? 'pending'
-  if (revision !== undefined && revision !== base?.history.length) return orderHasChanged(status)
+  if (revision !== undefined && revision !== base?.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planDraft(tables, subject, formatInstant(tables.calendarMs()))
   if (plan.rejection !== null)
     return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
@@ -307,7 +308,7 @@ export const requestPayment = command('order.request-payment', {
   body: z.object({ order: orderIdSchema }),
   apply({ orders }: OrderRows, body): ApplyOutcome<null> {
     const order = orders.get(body.order)
-    if (order === null) return noSuchOrder()
+    if (order === null) return failed('not-found', 'no such order')
     const problem = findRequestProblem(order)
     if (problem !== null) return failed('conflict', problem, { status: order.status })
     orders.appendEvent(order, 'payment-requested')
@@ -328,9 +329,10 @@ export const setPaymentMethod = command('order.set-payment-method', {
   apply(tables: OrderRows, body, position): Outcome {
     const { order: id, paymentMethod, revision } = body
     const before = tables.orders.get(id)
-    if (before === null) return noSuchOrder()
+    if (before === null) return failed('not-found', 'no such order')
     if (before.paymentMethod === paymentMethod) return succeeded(omitPersonalData(before))
-    if (revision !== undefined && revision !== before.history.length) return orderHasChanged(before.status)
+    if (revision !== undefined && revision !== before.history.length)
+      return failed('precondition-failed', 'the order has changed since', { status: before.status })
     const [invoice] = listDocuments(tables, before)
     const isAsking = invoice !== undefined && tables.invoices.get(invoice)!.amountDue > 0
     const problem =

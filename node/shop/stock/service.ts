@@ -83,7 +83,10 @@ export class StockService {
     log.handleQuery(pageQuery, ({ filter, after, limit }) => shop.stock.page(filter, after, limit))
   }
 
-  /** Wraps a read of the availability table, so that a cached page is rendered again if its result changes. */
+  /**
+   * Wraps a read of the availability table, so that a cached page is rendered again if the result of the
+   * read changes.
+   */
   #trackAvailability<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
     return trackReads({ version: () => this.#context.shop.availability.generation, read })
   }

@@ -2,7 +2,6 @@
 
 import { html } from 'hono/html'
 import type { RecordKind } from '../../../../node/api.ts'
-import { getId } from '../../../../node/shop/records/kind.ts'
 import type { Permission } from '../../auth/roles.ts'
 import { largeForm } from '../../limits.ts'
 import { adminPage, type AdminVisit } from '../../routes/admin-page.ts'
@@ -59,12 +58,13 @@ export function recordPages<
   const { title, noun, route, layout } = options
   const { path: listPath } = route
   const addPath = `${listPath}/new`
+  const getId = (record: unknown): string => (record as Record<string, string>)[kind.idField]!
   const listView = (visit: AdminVisit): View => {
     const columns = options.columns()
     const { shown, links } = paginate(visit, listPath, visit.shop.node.records.list(kind))
     const rows = shown.map((one) => {
       const [name = '', ...others] = columns.map(([, cell]) => cell(one))
-      return [textLink(`${listPath}/${encodeURIComponent(getId(kind, one))}/edit`, name), ...others]
+      return [textLink(`${listPath}/${encodeURIComponent(getId(one))}/edit`, name), ...others]
     })
     const headings = columns.map(([heading]) => heading)
     const head = pageHead(t(title), addLink(addPath, t('Add {noun}', { noun: t(noun) })))
@@ -80,7 +80,7 @@ export function recordPages<
     load: ({ shop, context }) => shop.node.records.find(kind, context.req.param('id')),
     inputs: options.inputs,
     save: (values, { shop, stored, revision }) => {
-      const put = stored ? { previousId: getId(kind, stored.value), revision } : { isNew: true }
+      const put = stored ? { previousId: getId(stored.value), revision } : { isNew: true }
       return shop.node.records.write((batch) =>
         batch.put(kind, { ...stored?.value, ...values } as Value, put),
       )

@@ -39,7 +39,7 @@ import { isReadyToComplete, needsConsentToCancel } from '../shipments/fulfillmen
 import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
-import { noSuchOrder, orderHasChanged, type Plan, type TransitionBody } from './order-change.ts'
+import type { Plan, TransitionBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { reissueIfPaid, findReissueProblem, reissueInvoice } from './reissue.ts'
 import { checkCustomer, reopen, restartDeadline } from './reopening.ts'
@@ -420,11 +420,12 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
   if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
   if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
-    return noSuchOrder()
+    return failed('not-found', 'no such order')
   const repeat = findRepeat(change, before)
   if (repeat !== null) return repeat
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
-  if (revision !== undefined && revision !== before.history.length) return orderHasChanged(before.status)
+  if (revision !== undefined && revision !== before.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status: before.status })
   const reopened = reopensToShip(tables, change, before)
     ? withHistory(before, [...before.history, createEntry('reopened', change, position.atMs)])
     : null

@@ -6,7 +6,6 @@ import { failed, succeeded } from '../../../core/module.ts'
 import type { OrderId } from '../../../util/ids.ts'
 import { issueDocuments, listDocuments, listDueDocuments, withInvoicedRevision } from '../ledger/invoicing.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { noSuchOrder } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
 
 /**
@@ -20,7 +19,7 @@ export function applyInvoice(
   { index, atMs }: EntryPosition,
 ): ApplyOutcome<string[]> {
   const order = tables.orders.get(id)
-  if (order === null) return noSuchOrder()
+  if (order === null) return failed('not-found', 'no such order')
   if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
   const seller = tables.pricing.settings().value.seller ?? {
     name: shopName,

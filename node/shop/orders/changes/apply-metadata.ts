@@ -3,7 +3,7 @@ import { failed, succeeded } from '../../../core/module.ts'
 import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '../../../util/metadata.ts'
 import { getStaffMetadata, splitMetadata } from '../metadata.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { noSuchOrder, orderHasChanged, type MetadataBody } from './order-change.ts'
+import type { MetadataBody } from './order-change.ts'
 
 /** Merges staff's patch into an order's metadata. */
 export function applyMetadata(
@@ -11,8 +11,9 @@ export function applyMetadata(
   { order: id, revision, metadata: patch, personalKeys }: MetadataBody,
 ): ApplyOutcome<null> {
   const order = orders.get(id)
-  if (order === null) return noSuchOrder()
-  if (revision !== undefined && revision !== order.history.length) return orderHasChanged(order.status)
+  if (order === null) return failed('not-found', 'no such order')
+  if (revision !== undefined && revision !== order.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status: order.status })
   const merged = mergeMetadata(getStaffMetadata(order), patch) ?? {}
   if (hasTooManyKeys(merged))
     return failed('invalid-request', tooManyKeys, { errors: [{ path: 'metadata', message: tooManyKeys }] })

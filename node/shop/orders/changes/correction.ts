@@ -2,6 +2,7 @@
 
 import { isSameContact, pickAddress, type Contact } from '../../../../crdt/order-details.ts'
 import type { EntryPosition } from '../../../core/log/commands.ts'
+import { failed } from '../../../core/module.ts'
 import { normalizeEmail } from '../../../util/email.ts'
 import { nested, withValues } from '../../../util/message.ts'
 import { isOpenStatus, isSale } from '../ledger/ledger.ts'
@@ -10,7 +11,7 @@ import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { needsDelivery } from '../shipments/fulfillment.ts'
 import { createEntry, reject, toOutcome, update, type Changed } from './apply-change.ts'
-import { noSuchOrder, orderHasChanged, type CorrectionBody, type Rejection } from './order-change.ts'
+import type { CorrectionBody, Rejection } from './order-change.ts'
 
 /** Returns why an order that was priced by its destination can't go to another address, or null. */
 function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
@@ -70,10 +71,11 @@ export function applyCorrection(
 ): Changed {
   const { contact, revision, ignoreShippingRates = false } = correction
   const before = tables.orders.get(correction.order)
-  if (before === null) return noSuchOrder()
+  if (before === null) return failed('not-found', 'no such order')
   const { status, history } = before
   if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
-  if (revision !== undefined && revision !== history.length) return orderHasChanged(status)
+  if (revision !== undefined && revision !== history.length)
+    return failed('precondition-failed', 'the order has changed since', { status })
   if (!isSale(status))
     return reject(
       { problem: withValues("an order that is {status} can't be corrected", { status: nested(status) }) },

@@ -10,7 +10,7 @@ import { findReasonToKeep, omitPersonalData } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { reportChange } from '../placing/apply.ts'
 import { appendEntry } from './apply-change.ts'
-import { noSuchOrder, type DeletionBody } from './order-change.ts'
+import type { DeletionBody } from './order-change.ts'
 
 /**
  * Cancels an order if it is open, and takes it off the lists. Its contact is erased in the same entry, so
@@ -22,7 +22,7 @@ export function applyDeletion(
   position: EntryPosition,
 ): ApplyOutcome<null> {
   const before = tables.orders.get(id)
-  if (before === null) return noSuchOrder()
+  if (before === null) return failed('not-found', 'no such order')
   const { status } = before
   const reason = tables.invoices.listHeads(id).length > 0 ? 'it has an invoice' : findReasonToKeep(before)
   if (reason !== null)

@@ -10,7 +10,7 @@ import { hasHold, withHold } from '../ledger/holds.ts'
 import { isOpenStatus } from '../ledger/ledger.ts'
 import type { Hold, OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { noSuchOrder, type HoldBody } from './order-change.ts'
+import type { HoldBody } from './order-change.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { restartDeadline } from './reopening.ts'
 
@@ -47,7 +47,7 @@ export function applyHoldRelease(
   { index }: EntryPosition,
 ): ApplyOutcome<null> {
   const order = tables.orders.get(id)
-  if (order === null) return noSuchOrder()
+  if (order === null) return failed('not-found', 'no such order')
   setHold(tables, order, hold, false, index)
   return succeeded(null)
 }
@@ -81,7 +81,7 @@ export function applyConfirmation(
   { order: id }: { readonly order: OrderId },
 ): ApplyOutcome<null> {
   const order = tables.orders.get(id)
-  if (order === null) return noSuchOrder()
+  if (order === null) return failed('not-found', 'no such order')
   const { confirmBy, ...confirmed } = order
   if (!isOpenStatus(order.status))
     return failed(

@@ -2,7 +2,6 @@
 
 import { z } from 'zod'
 import { contactSchema } from '../../../../crdt/order-details.ts'
-import { failed, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import { nested, withValues, type Message } from '../../../util/message.ts'
 import { metadataPatchSchema } from '../../../util/metadata.ts'
@@ -13,7 +12,6 @@ import {
   referenceLengthMax,
   releasableHoldSchema,
   trackingSchema,
-  type OrderStatus,
   type HistoryEntry,
 } from '../order.ts'
 
@@ -181,13 +179,3 @@ export const packingBody = z.object({ orders: z.array(orderIdSchema).max(packedO
 export const holdBody = transitionBody.pick({ order: true }).extend({ hold: releasableHoldSchema })
 /** The body of `order.release-hold`. */
 export type HoldBody = z.infer<typeof holdBody>
-
-/** Returns the outcome of a command whose order does not exist. */
-export function noSuchOrder(): ApplyOutcome<never> {
-  return failed('not-found', 'no such order')
-}
-
-/** Returns the outcome of a command that names an earlier revision of an order, which now has `status`. */
-export function orderHasChanged(status: OrderStatus): ApplyOutcome<never> {
-  return failed('precondition-failed', 'the order has changed since', { status })
-}

@@ -8,7 +8,7 @@ import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../../core/module.ts'
 import type { OrderId } from '../../../util/ids.ts'
 import { publishEntry } from '../changes/apply-change.ts'
-import { noSuchOrder, type Release } from '../changes/order-change.ts'
+import type { Release } from '../changes/order-change.ts'
 import { completeErasure } from '../changes/pending-erasure.ts'
 import { restartDeadline } from '../changes/reopening.ts'
 import { isInReview, withHold } from '../ledger/holds.ts'
@@ -55,7 +55,7 @@ export function applyRelease(
   { index, atMs }: EntryPosition,
 ): ApplyOutcome<OrderRecord> {
   const before = tables.orders.get(id)
-  if (before === null) return noSuchOrder()
+  if (before === null) return failed('not-found', 'no such order')
   const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
   const due = release.issueDocuments ? (withheldDocuments ?? []) : []
   const { seller } = tables.pricing.settings().value

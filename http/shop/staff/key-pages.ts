@@ -11,7 +11,7 @@ import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { textLink } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
-import { section, type Content } from '../../core/ui/forms/fields.ts'
+import { section, untitledSection, type Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -108,10 +108,9 @@ function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): H
     t('The key then counts as created by you. Whoever knows its secret can still use it.'),
   )
   return html`${breadcrumb(path, t('API keys'))}
-    ${pageHead(html`${name} ${creatorHtml(shop, key)}`, revokeButton)} ${message}
-    ${dependentsNotice(shop, { kind: 'key', id: key.id })}
-    <section class="box">${form}</section>
-    ${key.byPerson === undefined && key.grantedBy === undefined ? '' : adoptButton}`
+  ${pageHead(html`${name} ${creatorHtml(shop, key)}`, revokeButton)} ${message}
+  ${dependentsNotice(shop, { kind: 'key', id: key.id })} ${untitledSection(form)}
+  ${key.byPerson === undefined && key.grantedBy === undefined ? '' : adoptButton}`
 }
 
 const editor = new Editor({

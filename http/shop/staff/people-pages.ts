@@ -10,7 +10,7 @@ import { breadcrumb } from '../../core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
 import { alert, badge, hidden, textLink } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
-import { checkbox, section, type Content } from '../../core/ui/forms/fields.ts'
+import { checkbox, section, untitledSection, type Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
@@ -118,11 +118,7 @@ const inviteForm = actionForm({
       ? sendEmail
       : html`<p>${t('This shop can’t send emails yet, so you get a link to pass on.')}</p>`
     const form = buttonForm(`${path}/new`, t('Create invitation'), '', [Object.values(fields), delivery])
-    return subpageView(
-      t('Invite staff'),
-      html`${message}
-        <section class="box">${form}</section>`,
-    )
+    return subpageView(t('Invite staff'), html`${message} ${untitledSection(form)}`)
   },
 })
 
@@ -149,9 +145,7 @@ const ownerForm = actionForm({
     )
     const body = html`${message}
       <p>${intro}</p>
-      <section class="box">
-        ${buttonForm(`${path}/owner`, t('Create account'), '', Object.values(fields))}
-      </section>`
+      ${untitledSection(buttonForm(`${path}/owner`, t('Create account'), '', Object.values(fields)))}`
     return subpageView(t('Create your owner account'), body)
   },
 })
@@ -202,9 +196,7 @@ const personForm = actionForm({
     const person = getPerson(visit)
     const body = html`${visit.message} ${dependentsNotice(visit.shop, { kind: 'person', id: person.id })}
       <div class="settings-form">
-        <section class="box">
-          ${buttonForm(`${path}/${person.id}`, t('Save'), '', Object.values(fields))}
-        </section>
+        ${untitledSection(buttonForm(`${path}/${person.id}`, t('Save'), '', Object.values(fields)))}
         ${accessHtml(visit, person)}
       </div>`
     return subpageView(person.name, body)

@@ -237,6 +237,11 @@ export function section(title: string, content: Content, intro = ''): Html {
   </section>`
 }
 
+/** Renders a `section` that has no heading. */
+export function untitledSection(content: Content): Html {
+  return html`<section class="box">${content}</section>`
+}
+
 /** Renders content that a click on `summary` reveals. */
 export function disclosure(summary: string, content: Content, isOpen = false): Html {
   return html`<details ${isOpen ? 'open' : ''}>

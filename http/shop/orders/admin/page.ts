@@ -23,7 +23,13 @@ import {
 } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { checkable, section, type Content, type FormValues } from '../../../core/ui/forms/fields.ts'
+import {
+  checkable,
+  section,
+  untitledSection,
+  type Content,
+  type FormValues,
+} from '../../../core/ui/forms/fields.ts'
 import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -74,9 +80,7 @@ function changesTable({ i18n, node }: AppContext, { changes = [], currency }: Or
     i18n.money(change.old, currency),
     change.new === null ? t('Unavailable') : i18n.money(change.new, currency),
   ])
-  return html`<section class="box">
-    ${table('list amounts', [t('Item'), t('Price at checkout'), t('Catalog price')], rows)}
-  </section>`
+  return untitledSection(table('list amounts', [t('Item'), t('Price at checkout'), t('Catalog price')], rows))
 }
 
 function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {

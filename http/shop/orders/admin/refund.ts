@@ -34,6 +34,7 @@ import {
 import { formatSignedMoney } from '../../../core/ui/format.ts'
 import {
   hasErrors,
+  untitledSection,
   type FormState,
   type FormValues,
   checkable,
@@ -176,7 +177,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', returnLabel) : ''}
       ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
     </section>
-    <section class="box">${amountFields(state, order)}</section>`
+    ${untitledSection(amountFields(state, order))}`
 }
 
 /** Renders the choice not to use a gateway, if it can refund anything. */
@@ -188,7 +189,7 @@ function manualField(
   if (!isPaidAtGateway(order)) return ''
   if (refundable === 0) return html`${hidden({ manual: 'true' })}`
   const label = t('I’ve sent the money another way. Don’t refund it through {provider}.', { provider })
-  return html`<section class="box">${flagBox(typed, 'manual', label)}</section>`
+  return untitledSection(flagBox(typed, 'manual', label))
 }
 
 function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [string, number][] {

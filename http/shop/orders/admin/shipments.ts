@@ -31,6 +31,7 @@ import { badge, hidden, itemList, secondaryButton, table, textLink } from '../..
 import {
   disclosure,
   section,
+  untitledSection,
   type Content,
   type Errors,
   type FormState,
@@ -158,9 +159,7 @@ export function parcelLeftCard(
     isPickup(order) ? '' : trackingFields(state),
     secondaryButton(t('Record shipment')),
   )
-  return html`<section class="box">
-    ${disclosure(t('Has a parcel left with canceled items?'), form, isTyped)}
-  </section>`
+  return untitledSection(disclosure(t('Has a parcel left with canceled items?'), form, isTyped))
 }
 
 function nameAction(order: OrderRecord, isEarly: boolean): string {

@@ -17,7 +17,7 @@ import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
 import { introText, nextPageLink, secondaryButton, select, textLink } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
-import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
+import { untitledSection, type Choice, type Content } from '../../../core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -168,9 +168,7 @@ function overview(shop: AppContext, message: Content): View {
       ${textLink(`${path}/table`, t('Edit all rates as a table'))}
       ${textLink(`${path}/import`, t('Import a file'))}
     </form>
-    <section class="box">
-      ${listTable('list amounts', heads, rows, t('You have no tax rates, so no tax is charged.'))}
-    </section>
+    ${untitledSection(listTable('list amounts', heads, rows, t('You have no tax rates, so no tax is charged.')))}
     ${postalRatesHtml(settings)}`
   return settingsView(t('Tax rates'), body)
 }
@@ -241,13 +239,11 @@ function countryView(visit: AdminVisit, message: Content): View {
   </form>`
   const title = t('Tax: {country}', { country: nameCountry(country) })
   const body = html`${breadcrumb(path, t('settings|Tax'))}
-    ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))} ${message}
-    ${all.length + imported.length > 20 || q !== '' ? search : ''}
-    <section class="box">
-      ${ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.'))}
-    </section>
-    ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
-    ${imported.length > 0 ? importedHtml(shop, imported) : ''}`
+  ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))} ${message}
+  ${all.length + imported.length > 20 || q !== '' ? search : ''}
+  ${untitledSection(ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.')))}
+  ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
+  ${imported.length > 0 ? importedHtml(shop, imported) : ''}`
   return settingsView(title, body)
 }
 

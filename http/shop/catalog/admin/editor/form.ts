@@ -7,7 +7,7 @@ import { capitalize } from '../../../../core/ui/admin-components.ts'
 import { hidden } from '../../../../core/ui/components.ts'
 import { plainText } from '../../../../core/ui/description/plain-text.ts'
 import { getSlugSpellings, slugify } from '../../../../core/ui/format.ts'
-import { type Field, richTextHint } from '../../../../core/ui/forms/fields.ts'
+import { untitledSection, type Field, richTextHint } from '../../../../core/ui/forms/fields.ts'
 import { t } from '../../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { imageSection } from '../../../images/admin/section.ts'
@@ -108,7 +108,7 @@ export function productForm(
       </div>
       <div>
         ${organizationSection(form)} ${seoSection(form, handle)}
-        <section class="box">${metadataField(errors, 'metadata', draft.texts.metadata)}</section>
+        ${untitledSection(metadataField(errors, 'metadata', draft.texts.metadata))}
       </div>
     </div>
   </form>`

@@ -1,7 +1,7 @@
 /** Components shared by admin pages. */
 
 import { html, raw } from 'hono/html'
-import { minuteMs, dayMs } from '../../../node/util/durations.ts'
+import { hourMs, minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../context.ts'
@@ -17,8 +17,8 @@ const exactTime = { dateStyle: 'medium', timeStyle: 'long' } as const
 
 function agoText(admin: I18n, agoMs: number, iso: string): string {
   if (agoMs < minuteMs) return t('just now')
-  if (agoMs < 60 * minuteMs) return t('{count} min ago', { count: Math.floor(agoMs / minuteMs) })
-  if (agoMs < dayMs) return t('{count} h ago', { count: Math.floor(agoMs / (60 * minuteMs)) })
+  if (agoMs < hourMs) return t('{count} min ago', { count: Math.floor(agoMs / minuteMs) })
+  if (agoMs < dayMs) return t('{count} h ago', { count: Math.floor(agoMs / hourMs) })
   return admin.date(iso, agoMs < 300 * dayMs ? day : dayAndYear)
 }
 

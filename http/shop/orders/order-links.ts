@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { isClosed, type OrderRecord } from '../../../node/shop/orders/order.ts'
+import { dayMs } from '../../../node/util/durations.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
 import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
 import { defineService } from '../../core/context.ts'
@@ -12,7 +13,7 @@ export const paymentLinkLifetimeMs = sessionLifetimeMs
  * of the cluster secret, the old signing key must be retained this long, or existing links stop working
  * (docs/operating/secrets.md).
  */
-export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
+export const orderLinkLifetimeMs = 90 * dayMs
 
 /**
  * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and
